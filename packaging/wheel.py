@@ -59,7 +59,9 @@ def metadata(project: dict, version: str) -> str:
 
 def entry_points(project: dict) -> str:
     groups = project["entry-points"].items()
-    return "".join(f"[{group}]\n" + "".join(f"{name} = {value}\n" for name, value in points.items()) for group, points in groups)
+    return "".join(
+        f"[{group}]\n" + "".join(f"{name} = {value}\n" for name, value in points.items()) for group, points in groups
+    )
 
 
 def files_in(folder: Path, prefix: str, pattern: str = "*") -> dict[str, bytes]:
@@ -82,7 +84,9 @@ def build(version: str, system: str, programs: Path, licenses: Path, output: Pat
         **files_in(SDK / "windrow", "windrow", "*.py"),
         "windrow/py.typed": b"",
         **{f"{scripts}/{name}": (programs / name).read_bytes() for name in ("windrow", "windrowd")},
-        **files_in(ROOT / "packaging" / "wheelhouse", f"{base}.data/data/share/windrow/wheelhouse"),  # windrow looks there
+        **files_in(
+            ROOT / "packaging" / "wheelhouse", f"{base}.data/data/share/windrow/wheelhouse"
+        ),  # windrow looks there
         **files_in(licenses, f"{info}/licenses"),
         f"{info}/METADATA": metadata(project, version).encode(),
         f"{info}/WHEEL": f"Wheel-Version: 1.0\nGenerator: windrow\nRoot-Is-Purelib: false\n{tags}".encode(),

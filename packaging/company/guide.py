@@ -23,7 +23,9 @@ class Shell:
 
     def __init__(self, command: list[str], home: pathlib.Path) -> None:
         self.home = home
-        self.process = subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.process = subprocess.Popen(
+            command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+        )
         # Programs in the background keep the output open, so its end does not show that the shell has ended.
         self.process.stdin.write("trap 'echo; echo END OF SHELL' EXIT\n")
 

@@ -14,7 +14,9 @@ USER = "ann"
 
 
 def run(*command: str | pathlib.Path, **options) -> str:
-    done = subprocess.run([str(c) for c in command], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
+    done = subprocess.run(
+        [str(c) for c in command], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options
+    )
     if done.returncode != 0:
         raise SystemExit(f"FAILED: {' '.join(map(str, command))}\n{done.stdout}")
     return done.stdout
@@ -67,10 +69,25 @@ class Image:
 
     def prepare(self, root: pathlib.Path) -> None:
         missing = [p for p in PACKAGES if subprocess.run(["dpkg", "--status", p], capture_output=True).returncode != 0]
-        script = "export DEBIAN_FRONTEND=noninteractive; apt-get -qq update && apt-get -qq install --yes --no-install-recommends " + " ".join(missing)
+        script = (
+            "export DEBIAN_FRONTEND=noninteractive; apt-get -qq update && apt-get -qq install --yes --no-install-recommends "
+            + " ".join(missing)
+        )
         if missing:
-            run("systemd-nspawn", "--quiet", "--directory", root, "--register=no", "--keep-unit", "--as-pid2", "--console=pipe",
-                "/bin/sh", "-c", script, stdin=subprocess.DEVNULL)
+            run(
+                "systemd-nspawn",
+                "--quiet",
+                "--directory",
+                root,
+                "--register=no",
+                "--keep-unit",
+                "--as-pid2",
+                "--console=pipe",
+                "/bin/sh",
+                "-c",
+                script,
+                stdin=subprocess.DEVNULL,
+            )
         run("useradd", "--root", root, "--create-home", "--shell", "/bin/bash", USER)
         (root / "etc/sudoers.d").mkdir(exist_ok=True)
         (root / "etc/sudoers.d" / USER).write_text(f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
@@ -82,7 +99,9 @@ class Image:
         run("chroot", root, "chown", "-R", f"{USER}:{USER}", f"/home/{USER}/.ssh")
         (root / "etc/machine-id").write_text("")
         # Not multi-user.target: it would start services that this machine happens to have.
-        (root / "etc/systemd/system/machine.target").write_text("[Unit]\nRequires=basic.target ssh.service dbus.socket systemd-user-sessions.service\n")
+        (root / "etc/systemd/system/machine.target").write_text(
+            "[Unit]\nRequires=basic.target ssh.service dbus.socket systemd-user-sessions.service\n"
+        )
 
 
 def mount(work: pathlib.Path, name: str, lower: str) -> pathlib.Path:
@@ -90,7 +109,15 @@ def mount(work: pathlib.Path, name: str, lower: str) -> pathlib.Path:
     for folder in (name, f"{name}.work", f"{name}.root"):
         (work / folder).mkdir()
     root = work / f"{name}.root"
-    run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={lower},upperdir={work / name},workdir={work / (name + '.work')}", root)
+    run(
+        "mount",
+        "-t",
+        "overlay",
+        "overlay",
+        "-o",
+        f"lowerdir={lower},upperdir={work / name},workdir={work / (name + '.work')}",
+        root,
+    )
     return root
 
 
@@ -107,13 +134,32 @@ class Machine:
         self.log = (image.work / f"{self.id}.log").open("w")
         # Only the service's unit filters system calls, not the container.
         self.process = subprocess.Popen(
-            ["systemd-nspawn", "--quiet", f"--directory={self.root}", f"--machine={self.id}", f"--hostname={name}", "--link-journal=no", "--boot",
-             f"--network-namespace-path=/run/netns/{self.id}", "--register=no", "--keep-unit", "--console=pipe", "--resolv-conf=off",
-             "--", "--unit=machine.target"],
-            env={"SYSTEMD_SECCOMP": "0", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
+            [
+                "systemd-nspawn",
+                "--quiet",
+                f"--directory={self.root}",
+                f"--machine={self.id}",
+                f"--hostname={name}",
+                "--link-journal=no",
+                "--boot",
+                f"--network-namespace-path=/run/netns/{self.id}",
+                "--register=no",
+                "--keep-unit",
+                "--console=pipe",
+                "--resolv-conf=off",
+                "--",
+                "--unit=machine.target",
+            ],
+            env={"SYSTEMD_SECCOMP": "0", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"},
+            stdin=subprocess.DEVNULL,
+            stdout=self.log,
+            stderr=self.log,
+        )
 
     def first_process(self) -> str:
-        found = subprocess.run(["pgrep", "--parent", str(self.process.pid)], text=True, stdout=subprocess.PIPE).stdout.split()
+        found = subprocess.run(
+            ["pgrep", "--parent", str(self.process.pid)], text=True, stdout=subprocess.PIPE
+        ).stdout.split()
         return found[0] if found else ""
 
     def enter(self, *command: str) -> list[str]:
@@ -123,7 +169,9 @@ class Machine:
     def wait(self) -> None:
         """Waits until the machine has started."""
         deadline = time.monotonic() + 60
-        while subprocess.run(self.enter("systemctl", "is-active", "machine.target"), capture_output=True).returncode != 0:
+        while (
+            subprocess.run(self.enter("systemctl", "is-active", "machine.target"), capture_output=True).returncode != 0
+        ):
             if time.monotonic() > deadline:
                 raise SystemExit(f"FAILED: {self.id} does not start\n{pathlib.Path(self.log.name).read_text()}")
             time.sleep(0.1)

@@ -116,12 +116,19 @@ def check_dashboard(shell: Shell) -> None:
 
     def query(expression: str) -> list:
         expression = expression.replace("$job", "windrow").replace("$__rate_interval", "5m")
-        reply = shell.run(f"curl -fs --retry 30 --retry-delay 1 --retry-connrefused http://127.0.0.1:9090/api/v1/query --data-urlencode 'query={expression}'")
+        reply = shell.run(
+            f"curl -fs --retry 30 --retry-delay 1 --retry-connrefused http://127.0.0.1:9090/api/v1/query --data-urlencode 'query={expression}'"
+        )
         return json.loads(reply)["data"]["result"]
 
     until("all servers are up in Prometheus", lambda: len(query('up{job="windrow"} == 1')) == len(SERVERS))
     panels = json.loads((ROOT / "packaging/monitoring/dashboard.json").read_text())["panels"]
-    expressions = {t["expr"]: p["title"] for p in panels for t in p.get("targets", []) if "noValue" not in p["fieldConfig"]["defaults"]}
+    expressions = {
+        t["expr"]: p["title"]
+        for p in panels
+        for t in p.get("targets", [])
+        if "noValue" not in p["fieldConfig"]["defaults"]
+    }
 
     def empty() -> list[str]:
         return [title for expression, title in expressions.items() if not query(expression)]

@@ -41,9 +41,21 @@ def start(workload: dict, index: int, secrets: pathlib.Path) -> str:
     pod = f"{workload['metadata']['name']}-{index}"
     spec = workload["spec"]["template"]["spec"]
     container = spec["containers"][0]
-    command = ["podman", "run", "--detach", "--no-healthcheck", "--name", pod, "--network", RELEASE, "--read-only", "--cap-drop=all",
-               "--security-opt=no-new-privileges", "--user=65532:65532",
-               f"--network-alias={pod}.{workload['spec']['serviceName']}.{NAMESPACE}.svc"]
+    command = [
+        "podman",
+        "run",
+        "--detach",
+        "--no-healthcheck",
+        "--name",
+        pod,
+        "--network",
+        RELEASE,
+        "--read-only",
+        "--cap-drop=all",
+        "--security-opt=no-new-privileges",
+        "--user=65532:65532",
+        f"--network-alias={pod}.{workload['spec']['serviceName']}.{NAMESPACE}.svc",
+    ]
     command += [f"--env={e['name']}={e['value'].replace('$(POD_NAME)', pod)}" for e in container["env"] if "value" in e]
     volumes = {v["name"]: v["secret"]["secretName"] for v in spec["volumes"] if "secret" in v}
     for mount in container["volumeMounts"]:
@@ -66,14 +78,17 @@ def until(seconds: float, *command: str) -> str:
 
 
 def main() -> None:
-    text = output("helm", "template", RELEASE, str(HERE / "windrow"), "--namespace", NAMESPACE, "--set", "workers.replicas=1")
+    text = output(
+        "helm", "template", RELEASE, str(HERE / "windrow"), "--namespace", NAMESPACE, "--set", "workers.replicas=1"
+    )
     documents = [d for d in yaml.safe_load_all(text) if d]
     with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(folder)
         path.chmod(0o755)
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         (path / "containers.conf").write_text(
-            f'[containers]\ndefault_ulimits = ["nofile={files}:{files}", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n')
+            f'[containers]\ndefault_ulimits = ["nofile={files}:{files}", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n'
+        )
         os.environ["CONTAINERS_CONF"] = str(path / "containers.conf")
         write_secrets(documents, path)
         output("podman", "network", "create", RELEASE)
@@ -84,7 +99,15 @@ def main() -> None:
             for pod in pods:
                 until(60, "podman", "exec", pod, "windrowd", "--health")
             token = (path / f"{RELEASE}-windrow" / "admin.token").read_text()
-            client = ["podman", "exec", "--env", f"WINDROW_TOKEN={token}", "--env=WINDROW_SERVER=https://localhost:8080", pods[0], "windrow"]
+            client = [
+                "podman",
+                "exec",
+                "--env",
+                f"WINDROW_TOKEN={token}",
+                "--env=WINDROW_SERVER=https://localhost:8080",
+                pods[0],
+                "windrow",
+            ]
             print(until(30, *client, "cluster", "status"), until(30, *client, "cluster", "worker", "list"))
             module = HERE.parent.parent / "examples/wasm/word-count/word-count.wasm"
             output("podman", "cp", str(module), f"{pods[0]}:/var/lib/windrow/word-count.wasm")

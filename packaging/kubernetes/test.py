@@ -70,7 +70,9 @@ def build_images(work: pathlib.Path) -> pathlib.Path:
 
 
 def run(*command: str, **environment: str) -> None:
-    done = subprocess.run(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=os.environ | environment)
+    done = subprocess.run(
+        command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=os.environ | environment
+    )
     if done.returncode != 0:
         sys.exit(f"FAILED: {' '.join(command)}\n{done.stdout}")
 
@@ -83,16 +85,27 @@ class Guide:
         self.shell = Shell(cluster.enter("env", f"HOME={home}", "bash", "-euo", "pipefail", folder=home), home)
         self.shell.run(PRELUDE)
         # The strictest policy that Kubernetes has for pods.
-        cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "jobs", "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+        cluster.apply(
+            {
+                "apiVersion": "v1",
+                "kind": "Namespace",
+                "metadata": {"name": "jobs", "labels": {"pod-security.kubernetes.io/enforce": "restricted"}},
+            }
+        )
 
     def kubectl(self, *arguments: str) -> str:
         return self.cluster.kubectl("--namespace=jobs", *arguments)
 
     def pods(self, component: str = "server") -> dict[str, dict]:
         """Returns the pods that are ready, by name."""
-        found = json.loads(self.kubectl("get", "pods", f"--selector=app.kubernetes.io/component={component}", "--output=json"))
-        return {p["metadata"]["name"]: p for p in found["items"]
-                if any(c["type"] == "Ready" and c["status"] == "True" for c in p["status"].get("conditions", []))}
+        found = json.loads(
+            self.kubectl("get", "pods", f"--selector=app.kubernetes.io/component={component}", "--output=json")
+        )
+        return {
+            p["metadata"]["name"]: p
+            for p in found["items"]
+            if any(c["type"] == "Ready" and c["status"] == "True" for c in p["status"].get("conditions", []))
+        }
 
     def wait(self, what: str, done) -> None:
         until(180, what, done, lambda: self.kubectl("get", "pods,events", "--sort-by=.metadata.creationTimestamp"))
@@ -106,7 +119,12 @@ class Guide:
         match heading.split()[0]:
             case "Install":
                 self.install = script
-                restarts = [c["restartCount"] for kind in ("server", "worker") for p in self.pods(kind).values() for c in p["status"]["containerStatuses"]]
+                restarts = [
+                    c["restartCount"]
+                    for kind in ("server", "worker")
+                    for p in self.pods(kind).values()
+                    for c in p["status"]["containerStatuses"]
+                ]
                 assert restarts == [0] * 5, restarts
             case "Run":
                 self.check_metrics()
@@ -118,22 +136,43 @@ class Guide:
                 assert set(codes) == {"202"}, codes
             case "Remove":
                 self.shell.run(self.install)
-                tasks = self.kubectl("exec", "windrow-server-0", "--", "windrow", "--token-file", "/var/lib/windrow/admin.token", "task", "list")
+                tasks = self.kubectl(
+                    "exec",
+                    "windrow-server-0",
+                    "--",
+                    "windrow",
+                    "--token-file",
+                    "/var/lib/windrow/admin.token",
+                    "task",
+                    "list",
+                )
                 assert "hello.greet" in tasks, tasks
                 print("after a new installation, everything was back")
 
     def check_metrics(self) -> None:
         """Checks that Prometheus finds the servers, and what an autoscaler would do."""
-        prometheus = Prometheus(self.cluster, "jobs", self.shell.run(
-            "helm template windrow packaging/helm/windrow --namespace jobs --set monitoring.enabled=true,workers.autoscaling.enabled=true 2>/dev/null"))
-        self.shell.run("windrow queue pause default; for i in $(seq 20); do windrow task submit hello.greet --arg n$i; done")
-        self.wait("Prometheus reads the metrics of all servers", lambda: prometheus.query('count(windrow_leader{job="jobs/windrow"})') == [3])
+        prometheus = Prometheus(
+            self.cluster,
+            "jobs",
+            self.shell.run(
+                "helm template windrow packaging/helm/windrow --namespace jobs --set monitoring.enabled=true,workers.autoscaling.enabled=true 2>/dev/null"
+            ),
+        )
+        self.shell.run(
+            "windrow queue pause default; for i in $(seq 20); do windrow task submit hello.greet --arg n$i; done"
+        )
+        self.wait(
+            "Prometheus reads the metrics of all servers",
+            lambda: prometheus.query('count(windrow_leader{job="jobs/windrow"})') == [3],
+        )
         self.wait("20 tasks need 2.5 workers", lambda: prometheus.wanted_workers() == 2.5)
         self.shell.run("windrow queue resume default")
 
     def lose_pod(self) -> None:
         """Kills a server without a warning. Kubernetes must replace it."""
-        self.replace("windrow-server-0", lambda: self.kubectl("delete", "pod", "windrow-server-0", "--force", "--grace-period=0"))
+        self.replace(
+            "windrow-server-0", lambda: self.kubectl("delete", "pod", "windrow-server-0", "--force", "--grace-period=0")
+        )
         print("a deleted server was replaced")
 
     def evict(self) -> None:
@@ -155,8 +194,12 @@ class Guide:
     def evict_pod(self, name: str) -> str:
         """Asks for a pod's eviction, as `kubectl drain` does, and returns the answer."""
         review = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name, "namespace": "jobs"}}
-        command = self.cluster.enter("kubectl", "create", f"--raw=/api/v1/namespaces/jobs/pods/{name}/eviction", "--filename=-")
-        return subprocess.run(command, text=True, input=json.dumps(review), stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+        command = self.cluster.enter(
+            "kubectl", "create", f"--raw=/api/v1/namespaces/jobs/pods/{name}/eviction", "--filename=-"
+        )
+        return subprocess.run(
+            command, text=True, input=json.dumps(review), stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+        ).stdout
 
 
 def main() -> None:
@@ -171,7 +214,15 @@ def main() -> None:
         cluster.add_disks(4)  # one to replace another
         home = work / "home"
         home.mkdir()
-        run("tar", "--extract", f"--file={archive()}", f"--directory={work}/bin", "--strip-components=1", "--wildcards", "*/windrow")
+        run(
+            "tar",
+            "--extract",
+            f"--file={archive()}",
+            f"--directory={work}/bin",
+            "--strip-components=1",
+            "--wildcards",
+            "*/windrow",
+        )
         (home / "packaging").symlink_to(ROOT / "packaging")
         guide = Guide(cluster, home)
         for heading, script in sections((ROOT / "docs/kubernetes.md").read_text()):

@@ -79,9 +79,12 @@ class Manager(CeleryManager):
     def wait_until_idle(self):
         """Waits until no task runs. Others may wait for their time."""
         end = time.monotonic() + TIMEOUT
-        while time.monotonic() < end and _server.request(
-            the_app, "GET", "/v1/tasks?state=received,started&limit=1&consistency=linearizable"
-        )["items"]:
+        while (
+            time.monotonic() < end
+            and _server.request(the_app, "GET", "/v1/tasks?state=received,started&limit=1&consistency=linearizable")[
+                "items"
+            ]
+        ):
             time.sleep(0.05)
 
     def join(self, result, propagate=False, max_retries=10, **_):

@@ -20,7 +20,11 @@ LINK = re.compile(r"(?<=\]\()(?![a-z]+:|#|/)([^)\s#]+)(#[^)\s]*)?(?=\))")
 
 def outside():
     """Gives the site's path of each page outside of docs/ by the repository's."""
-    pages = {"README.md": "index.md", "CONTRIBUTING.md": "contributing.md", "examples/wasm/README.md": "examples/index.md"}
+    pages = {
+        "README.md": "index.md",
+        "CONTRIBUTING.md": "contributing.md",
+        "examples/wasm/README.md": "examples/index.md",
+    }
     for readme in ROOT.glob("examples/wasm/*/README.md"):
         pages[readme.relative_to(ROOT).as_posix()] = f"examples/{readme.parent.name}.md"
     for room in ("api", "cluster", "queue", "runtime", "sdk", "workflow"):

@@ -12,9 +12,17 @@ release = tuple(map(int, version.split(".")))
 
 # pip evaluates markers for the Python that runs it. These values are those that uv uses for Linux.
 environment = dict(
-    implementation_name="cpython", implementation_version=version, os_name="posix", platform_machine="x86_64", platform_release="",
-    platform_system="Linux", platform_version="", python_full_version=version, platform_python_implementation="CPython",
-    python_version=version.rpartition(".")[0], sys_platform="linux",
+    implementation_name="cpython",
+    implementation_version=version,
+    os_name="posix",
+    platform_machine="x86_64",
+    platform_release="",
+    platform_system="Linux",
+    platform_version="",
+    python_full_version=version,
+    platform_python_implementation="CPython",
+    python_version=version.rpartition(".")[0],
+    sys_platform="linux",
 )
 markers.default_environment = markers._cached_default_environment = environment.copy
 
@@ -40,7 +48,9 @@ RequiresPythonCandidate.__init__ = lambda self, py_version_info: create(self, re
 def refuse_builds(event, details):
     """Stops what --only-binary lets through: folders and addresses, also those that other packages need."""
     if event == "subprocess.Popen" and sys.executable in str(details[:2]).replace("\\\\", "\\"):
-        sys.exit("ERROR: a dependency is a folder or a source archive, whose code would run on this machine. List it in your requirements")
+        sys.exit(
+            "ERROR: a dependency is a folder or a source archive, whose code would run on this machine. List it in your requirements"
+        )
 
 
 if accepted == "wheels":

@@ -57,11 +57,42 @@ def convert(n: int) -> int:
 
 def start(work: pathlib.Path) -> list[subprocess.Popen]:
     """Starts three nodes and Prometheus."""
-    commands = [[ROOT / "bin/windrowd", "--node-id", f"n{i + 1}", "--data-dir", work / f"n{i + 1}", "--http-addr", SERVERS[i], "--raft-addr", PEERS[i],
-                 "--bootstrap-expect", "3", "--join", ",".join(PEERS), "--concurrency", "4"] for i in range(3)]
-    (work / "prometheus.yaml").write_text(json.dumps({
-        "global": {"scrape_interval": f"{SCRAPE}s"}, "scrape_configs": [{"job_name": "windrow", "static_configs": [{"targets": SERVERS}]}]}))
-    commands.append(["prometheus", f"--config.file={work}/prometheus.yaml", f"--storage.tsdb.path={work}/metrics", f"--web.listen-address={PROMETHEUS}"])
+    commands = [
+        [
+            ROOT / "bin/windrowd",
+            "--node-id",
+            f"n{i + 1}",
+            "--data-dir",
+            work / f"n{i + 1}",
+            "--http-addr",
+            SERVERS[i],
+            "--raft-addr",
+            PEERS[i],
+            "--bootstrap-expect",
+            "3",
+            "--join",
+            ",".join(PEERS),
+            "--concurrency",
+            "4",
+        ]
+        for i in range(3)
+    ]
+    (work / "prometheus.yaml").write_text(
+        json.dumps(
+            {
+                "global": {"scrape_interval": f"{SCRAPE}s"},
+                "scrape_configs": [{"job_name": "windrow", "static_configs": [{"targets": SERVERS}]}],
+            }
+        )
+    )
+    commands.append(
+        [
+            "prometheus",
+            f"--config.file={work}/prometheus.yaml",
+            f"--storage.tsdb.path={work}/metrics",
+            f"--web.listen-address={PROMETHEUS}",
+        ]
+    )
     log = (work / "log").open("w")
     return [subprocess.Popen([str(c) for c in command], stdout=log, stderr=log) for command in commands]
 
@@ -78,7 +109,9 @@ def load(work: pathlib.Path) -> None:
         for name, queue in [("send", "mail"), ("report", "reports"), ("convert", "default")] * (1 + number // 300 % 4):
             number += 1
             call = json.dumps({"task": f"jobs.{name}", "args": [number], "queue": queue}).encode()
-            request = urllib.request.Request(f"http://{SERVERS[number % 3]}/v1/tasks", call, {"Content-Type": "application/json"})
+            request = urllib.request.Request(
+                f"http://{SERVERS[number % 3]}/v1/tasks", call, {"Content-Type": "application/json"}
+            )
             urllib.request.urlopen(request, timeout=20).close()
         time.sleep(0.3)
 
@@ -100,11 +133,40 @@ def draw(data: dict) -> None:
     for name in ("package.json", "preview.html", "preview.jsx"):
         shutil.copy(HERE / name, OUTPUT)
     (OUTPUT / "data.json").write_text(json.dumps(data))
-    subprocess.run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--no-package-lock"], cwd=OUTPUT, check=True)
-    subprocess.run(["npx", "esbuild", "preview.jsx", "--bundle", "--outfile=bundle.js", "--log-level=error", "--define:global=window",
-                    '--define:process.env.NODE_ENV="production"', "--loader:.svg=text"], cwd=OUTPUT, check=True)
-    subprocess.run(["chromium", "--headless=new", "--no-sandbox", "--hide-scrollbars", "--allow-file-access-from-files", "--window-size=1920,1960",
-                    "--virtual-time-budget=8000", "--screenshot=dashboard.png", f"file://{OUTPUT}/preview.html"], cwd=OUTPUT, check=True, stderr=subprocess.DEVNULL)
+    subprocess.run(
+        ["npm", "install", "--silent", "--no-audit", "--no-fund", "--no-package-lock"], cwd=OUTPUT, check=True
+    )
+    subprocess.run(
+        [
+            "npx",
+            "esbuild",
+            "preview.jsx",
+            "--bundle",
+            "--outfile=bundle.js",
+            "--log-level=error",
+            "--define:global=window",
+            '--define:process.env.NODE_ENV="production"',
+            "--loader:.svg=text",
+        ],
+        cwd=OUTPUT,
+        check=True,
+    )
+    subprocess.run(
+        [
+            "chromium",
+            "--headless=new",
+            "--no-sandbox",
+            "--hide-scrollbars",
+            "--allow-file-access-from-files",
+            "--window-size=1920,1960",
+            "--virtual-time-budget=8000",
+            "--screenshot=dashboard.png",
+            f"file://{OUTPUT}/preview.html",
+        ],
+        cwd=OUTPUT,
+        check=True,
+        stderr=subprocess.DEVNULL,
+    )
 
 
 def main() -> None:

@@ -88,13 +88,17 @@ def _variable(kind: str, name: str) -> str:
 def _url(stored: dict[str, Any]) -> str:
     """Returns the address of a connection of the cluster."""
     password = "PASSWORD" if stored.get("password") else ""
-    parts = Connection(stored.get("host", ""), stored.get("port"), stored.get("login", ""), password, stored.get("schema", ""))
+    parts = Connection(
+        stored.get("host", ""), stored.get("port"), stored.get("login", ""), password, stored.get("schema", "")
+    )
     return stored.get("base_url") or parts.url(stored["type"])
 
 
 def _missing_variable(stored: dict[str, Any]) -> str:
     """Returns the kind of variable without which a connection of the cluster does not work here, or ""."""
-    if stored.get("extra") or "${" in json.dumps([stored.get(field) for field in ("base_url", "host", "login", "schema")]):
+    if stored.get("extra") or "${" in json.dumps(
+        [stored.get(field) for field in ("base_url", "host", "login", "schema")]
+    ):
         return "connection"
     if stored["type"] != "http":
         return "connection" if stored.get("password") else ""
@@ -123,12 +127,18 @@ def _advice(capabilities: Iterable[str], stored: dict[str, Any]) -> Iterator[str
 
 def _from_environment(kind: str) -> dict[str, str]:
     """Returns the values for the connections or secrets that the tasks name."""
-    names = [name.partition(":")[2] for task in tasks.values() for name in task.capabilities if name.startswith(f"{kind}:")]
+    names = [
+        name.partition(":")[2] for task in tasks.values() for name in task.capabilities if name.startswith(f"{kind}:")
+    ]
     return {name: value for name in names if (value := os.environ.get(_variable(kind, name)))}
 
 
 def _forward(connection: str, url: str, request: testing.Request) -> Response:
-    headers = {name: value for name, value in request.headers.items() if name not in ("Host", "Accept-Encoding", "Transfer-Encoding")}
+    headers = {
+        name: value
+        for name, value in request.headers.items()
+        if name not in ("Host", "Accept-Encoding", "Transfer-Encoding")
+    }
     variable = _variable("headers", connection)
     for name, colon, value in (line.partition(":") for line in os.environ.get(variable, "").splitlines()):
         if not colon:
@@ -140,7 +150,10 @@ def _forward(connection: str, url: str, request: testing.Request) -> Response:
     url = url.rstrip("/") + request._target
     with opener.open(urllib.request.Request(url, request.body or None, headers, method=request.method)) as got:
         if got.status in (401, 403):
-            print(f'to log in to {connection} from this machine, set {variable} to a header such as "Authorization: Bearer …"', file=sys.stderr)
+            print(
+                f'to log in to {connection} from this machine, set {variable} to a header such as "Authorization: Bearer …"',
+                file=sys.stderr,
+            )
         return Response(got.status, dict(got.headers), got.read())
 
 

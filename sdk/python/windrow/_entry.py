@@ -49,7 +49,9 @@ def load(entry: str, folder: str) -> None:
         _user_module.load(module, folder)
     if airflow.is_used():
         if sys.platform == "wasi":
-            raise DefinitionError("this module imports Airflow: upload its DAG file or the DAG folder with windrow push")
+            raise DefinitionError(
+                "this module imports Airflow: upload its DAG file or the DAG folder with windrow push"
+            )
         from .airflow import _compile, _graph
 
         _graph.drop_unregistered(list(sys.modules.values()))

@@ -44,7 +44,9 @@ class Retry(TaskError):
         **unknown: NoReturn,
     ) -> None:
         if unknown:
-            raise TypeError(f"Retry has no option {min(unknown)}: write raise Retry(after=60) from error, and set the limit with @task(retry=…)")
+            raise TypeError(
+                f"Retry has no option {min(unknown)}: write raise Retry(after=60) from error, and set the limit with @task(retry=…)"
+            )
         super().__init__(message, type=type)
         self.after = after
 

@@ -1,6 +1,6 @@
 """The same Celery application for both systems. CELERY_LOADER chooses Windrow.
 
-    python3 app.py worker|MEASURE
+python3 app.py worker|MEASURE
 """
 
 import os
@@ -102,6 +102,8 @@ MEASURES = {
 
 if __name__ == "__main__":
     if sys.argv[1] == "worker":
-        app.worker_main(["worker", *os.environ["POOL"].split(), "--loglevel=ERROR", "--without-gossip", "--without-mingle"])
+        app.worker_main(
+            ["worker", *os.environ["POOL"].split(), "--loglevel=ERROR", "--without-gossip", "--without-mingle"]
+        )
     add.delay(1, 2).get()  # connects
     print(MEASURES[sys.argv[1]]())

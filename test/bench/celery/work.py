@@ -47,7 +47,12 @@ class Order(models.Model):
 
 
 ROWS = [
-    {"id": i, "customer": f"customer <{i % 97}>", "total": decimal.Decimal(i) / 4, "day": datetime.date(2026, 1, 1 + i % 28)}
+    {
+        "id": i,
+        "customer": f"customer <{i % 97}>",
+        "total": decimal.Decimal(i) / 4,
+        "day": datetime.date(2026, 1, 1 + i % 28),
+    }
     for i in range(200)
 ]
 PAGE = Template(

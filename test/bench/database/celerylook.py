@@ -1,6 +1,6 @@
 """The task of look.py in Celery. Each process of the worker has a pool of connections.
 
-    python3 celerylook.py worker|latency|throughput
+python3 celerylook.py worker|latency|throughput
 """
 
 import os

@@ -29,11 +29,21 @@ class Loop:
 
 
 async def main() -> None:
-    async with await WorkflowEnvironment.start_local(dev_server_existing_path=shutil.which("temporal") or "temporal") as server:
-        async with Worker(server.client, task_queue="q", workflows=[Loop], activities=[empty], workflow_runner=UnsandboxedWorkflowRunner()):
+    async with await WorkflowEnvironment.start_local(
+        dev_server_existing_path=shutil.which("temporal") or "temporal"
+    ) as server:
+        async with Worker(
+            server.client,
+            task_queue="q",
+            workflows=[Loop],
+            activities=[empty],
+            workflow_runner=UnsandboxedWorkflowRunner(),
+        ):
             began = time.monotonic()
             await server.client.execute_workflow(Loop.run, id="loop", task_queue="q")
-            print(f"Temporal, with its defaults and its data in memory: {STEPS / (time.monotonic() - began):.0f} steps/s")
+            print(
+                f"Temporal, with its defaults and its data in memory: {STEPS / (time.monotonic() - began):.0f} steps/s"
+            )
 
 
 if __name__ == "__main__":

@@ -75,7 +75,9 @@ def _connect(name: str) -> Any:
     kind = connection_info(name).type
     if kind == "postgres":
         if psycopg2 is None:
-            raise Fatal("the driver for PostgreSQL is missing: put the folder wheelhouse of the release beside a server's windrowd, and restart it")
+            raise Fatal(
+                "the driver for PostgreSQL is missing: put the folder wheelhouse of the release beside a server's windrowd, and restart it"
+            )
         return _closing(psycopg2.connect(host=name))
     if kind == "mysql":
         return _closing(pymysql.connect(host=name, user="windrow", password="", charset="utf8mb4"))

@@ -12,8 +12,20 @@ from datetime import datetime
 from zoneinfo import ZoneInfo, _common
 
 # They need JavaScript or a terminal, or lib/ has others.
-LEFT_OUT = ("_pyodide/", "pyodide/", "__phello__/", "site-packages/", "ssl.py", "_ssl.py", "webbrowser.py", "antigravity.py", "this.py")
-UNCHECKED = importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)  # the header of a file without a source (PEP 552)
+LEFT_OUT = (
+    "_pyodide/",
+    "pyodide/",
+    "__phello__/",
+    "site-packages/",
+    "ssl.py",
+    "_ssl.py",
+    "webbrowser.py",
+    "antigravity.py",
+    "this.py",
+)
+UNCHECKED = (
+    importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
+)  # the header of a file without a source (PEP 552)
 FIRST, LAST = -(2**31), 2**31 - 1  # seconds with 32 bits
 STEP = 30 * 86400  # no yearly rule changes the time twice in it
 
@@ -28,7 +40,10 @@ def yearly_changes(file, start):
 
     for low in range(start, LAST - STEP, STEP):
         if (after := type_at(low + STEP)) != type_at(low):
-            yield low + bisect.bisect(range(low, low + STEP), False, key=lambda seconds: type_at(seconds) == after), after
+            yield (
+                low + bisect.bisect(range(low, low + STEP), False, key=lambda seconds: type_at(seconds) == after),
+                after,
+            )
 
 
 def with_version_1(file):
@@ -40,7 +55,9 @@ def with_version_1(file):
         changes.update(yearly_changes(file, times[-1] if times else 0))
     types = list(dict.fromkeys([types[0], *changes.values()]))
     text = "".join(dict.fromkeys(name + "\0" for _, _, name in types))
-    block = struct.pack(f">6l{len(changes)}l", 0, 0, 0, len(changes), len(types), len(text), *changes) + bytes(map(types.index, changes.values()))
+    block = struct.pack(f">6l{len(changes)}l", 0, 0, 0, len(changes), len(types), len(text), *changes) + bytes(
+        map(types.index, changes.values())
+    )
     block += b"".join(struct.pack(">l?B", offset, is_dst, text.index(name + "\0")) for offset, is_dst, name in types)
     return file[:20] + block + text.encode() + file[file.index(b"TZif", 4) :]
 

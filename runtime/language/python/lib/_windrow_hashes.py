@@ -32,7 +32,9 @@ def pbkdf2_hmac(hash_name, password, salt, iterations, dklen=None):
         return total.to_bytes(len(last))
 
     length = dklen or keyed.digest_size
-    return b"".join(block(digest(salt + (number + 1).to_bytes(4))) for number in range(-(-length // keyed.digest_size)))[:length]
+    return b"".join(
+        block(digest(salt + (number + 1).to_bytes(4))) for number in range(-(-length // keyed.digest_size))
+    )[:length]
 
 
 def scrypt(password, *, salt, n, r, p, maxmem=0, dklen=64):

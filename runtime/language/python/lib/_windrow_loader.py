@@ -25,7 +25,9 @@ class _Library:
                 raise ImportError(f"{path} is not a library of the upload for the platform pyemscripten_2026_0")
             description = json.loads(file.readline())
             folders = [folder.replace("$ORIGIN", os.path.dirname(path)) for folder in description["paths"] or ()]
-            self.needed = [_load(_search(name, folders, path), (*loading, path)) for name in description["needed"] or ()]
+            self.needed = [
+                _load(_search(name, folders, path), (*loading, path)) for name in description["needed"] or ()
+            ]
             self.functions, self.variables = description["functions"], description["variables"]
             imports = [(symbol, self._resolve(symbol, path)) for symbol in description["imports"] or ()]
             self.address, memory = _windrow.allocate(description["size"], description["alignment"])
@@ -34,7 +36,9 @@ class _Library:
         for symbol, address in imports:
             entry = address.to_bytes(4, "little") + symbol["name"].encode()
             memory[symbol["offset"] : symbol["offset"] + len(entry)] = entry
-        self.first_slot = _windrow.start_library(int(number), self.address, binascii.a2b_base64(description["arities"] or ""))
+        self.first_slot = _windrow.start_library(
+            int(number), self.address, binascii.a2b_base64(description["arities"] or "")
+        )
 
     def _resolve(self, symbol, path):
         """Returns the address of a symbol in another library. A missing function only fails when it is called."""
@@ -88,7 +92,11 @@ def dlopen(path, _):
 
 def dlsym(path, name):
     """Returns the address or the slot of a symbol. Without a path, it looks in the runtime, then in all libraries."""
-    address = _open(path).find(name) or _windrow.find_symbol(name) if path else _windrow.find_symbol(name) or _first(name, _loaded.values())
+    address = (
+        _open(path).find(name) or _windrow.find_symbol(name)
+        if path
+        else _windrow.find_symbol(name) or _first(name, _loaded.values())
+    )
     if not address:
         raise LookupError(f"undefined symbol: {name}")
     return address

@@ -70,5 +70,9 @@ def _forget():
 
 def install():
     """Must be called before threading is imported."""
-    _thread._ThreadHandle, _thread.start_joinable_thread, _thread._shutdown = _ThreadHandle, start_joinable_thread, _shutdown
+    _thread._ThreadHandle, _thread.start_joinable_thread, _thread._shutdown = (
+        _ThreadHandle,
+        start_joinable_thread,
+        _shutdown,
+    )
     os.register_at_fork(after_in_child=_forget)

@@ -20,9 +20,13 @@ def _zone(name):
             return zoneinfo.ZoneInfo.from_file(file)
     except (OSError, ValueError):
         pass
-    empty = b"TZif2" + bytes(15) + struct.pack(">6l", 0, 0, 0, 0, 1, 1) + bytes(7)  # one type, and no changes (RFC 9636)
+    empty = (
+        b"TZif2" + bytes(15) + struct.pack(">6l", 0, 0, 0, 0, 1, 1) + bytes(7)
+    )  # one type, and no changes (RFC 9636)
     try:
-        return zoneinfo.ZoneInfo.from_file(io.BytesIO(empty + empty + f"\n{name}\n".encode()))  # a rule, such as CET-1CEST,M3.5.0,M10.5.0/3
+        return zoneinfo.ZoneInfo.from_file(
+            io.BytesIO(empty + empty + f"\n{name}\n".encode())
+        )  # a rule, such as CET-1CEST,M3.5.0,M10.5.0/3
     except ValueError:
         return None
 
@@ -41,8 +45,14 @@ def tzset():
     _windrow.set_zone(zone and describe)
     year = int(365.25 * 86400)
     january = int(time.time()) // year * year
-    winter, summer = sorted((time.localtime(january), time.localtime(january + year // 2)), key=lambda local: local.tm_gmtoff)
-    time.timezone, time.altzone, time.daylight = -winter.tm_gmtoff, -summer.tm_gmtoff, int(winter.tm_gmtoff != summer.tm_gmtoff)
+    winter, summer = sorted(
+        (time.localtime(january), time.localtime(january + year // 2)), key=lambda local: local.tm_gmtoff
+    )
+    time.timezone, time.altzone, time.daylight = (
+        -winter.tm_gmtoff,
+        -summer.tm_gmtoff,
+        int(winter.tm_gmtoff != summer.tm_gmtoff),
+    )
     time.tzname = (winter.tm_zone, summer.tm_zone)
 
 

@@ -6,4 +6,6 @@ class error(Exception):
 
 
 def open(file, flag="r", mode=0o666):
-    raise NotImplementedError("the sandbox has no dbm, because files vanish after the attempt: use a database, or Windrow's state")
+    raise NotImplementedError(
+        "the sandbox has no dbm, because files vanish after the attempt: use a database, or Windrow's state"
+    )

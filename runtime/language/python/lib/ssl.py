@@ -146,8 +146,15 @@ class SSLContext:
     def get_ciphers(self):
         return []
 
-    def wrap_socket(self, sock, server_side=False, do_handshake_on_connect=True, suppress_ragged_eofs=True,
-                    server_hostname=None, session=None):
+    def wrap_socket(
+        self,
+        sock,
+        server_side=False,
+        do_handshake_on_connect=True,
+        suppress_ragged_eofs=True,
+        server_hostname=None,
+        session=None,
+    ):
         if server_side:
             raise SSLError("a task cannot be a server")
         return SSLSocket._wrap(sock, self, server_hostname)

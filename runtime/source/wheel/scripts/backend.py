@@ -1,4 +1,5 @@
 """backend.py FUNCTION ARGUMENT... calls the build system of the package in the working directory, as PEP 517 describes."""
+
 import importlib
 import pathlib
 import sys
@@ -26,7 +27,11 @@ def more_requires(out):
 
 def cargo_manifest():
     named = project.get("tool", {}).get("maturin", {}).get("manifest-path")
-    print(pathlib.Path(named or min(pathlib.Path().rglob("Cargo.toml"), key=lambda path: (len(path.parts), path))).resolve())
+    print(
+        pathlib.Path(
+            named or min(pathlib.Path().rglob("Cargo.toml"), key=lambda path: (len(path.parts), path))
+        ).resolve()
+    )
 
 
 def build(out, *settings):

@@ -2,6 +2,7 @@
 
 `pip download` would also prepare a build for this machine, which takes minutes for numpy. So this script uses the internals of the pinned pip.
 """
+
 import pathlib
 import shutil
 import sys
@@ -18,7 +19,11 @@ command = create_command("download")
 options, _ = command.parse_args(["--no-binary", ":all:"])
 with global_tempdir_manager(), command.main_context(), tempfile.TemporaryDirectory() as temporary:
     session = command.get_default_session(options)
-    best = command._build_package_finder(options, session).find_best_candidate(requirement.name, requirement.specifier).best_candidate
+    best = (
+        command._build_package_finder(options, session)
+        .find_best_candidate(requirement.name, requirement.specifier)
+        .best_candidate
+    )
     if not best:
         sys.exit(f"the index has no source archive of {requirement} for Python 3.14")
     link, path = best.link, folder / best.link.filename

@@ -2,6 +2,7 @@
 
 LIBRARY is its standard library, which has all values of its pyconfig.h. PYCONFIG is that header of another platform, for the names.
 """
+
 import pathlib
 import re
 import sys

@@ -2,6 +2,7 @@
 
 It has the files of WORK/licenses and WORK/extra, but no tests. It does not depend on the time or on CACHE, the folder of the build.
 """
+
 import base64
 import csv
 import hashlib
@@ -15,7 +16,11 @@ PLATFORM = "pyemscripten_2026_0_wasm32"
 
 wheel, work, cache, out = map(pathlib.Path, sys.argv[1:])
 with zipfile.ZipFile(wheel) as built:
-    files = {name: built.read(name) for name in built.namelist() if not re.search(r"/$|/tests/|\.dist-info/(RECORD|sboms/.*)$", name)}
+    files = {
+        name: built.read(name)
+        for name in built.namelist()
+        if not re.search(r"/$|/tests/|\.dist-info/(RECORD|sboms/.*)$", name)
+    }
 info = next(name.split("/")[0] for name in files if name.endswith(".dist-info/WHEEL"))
 for folder, place in (work / "licenses", f"{info}/licenses/linked/"), (work / "extra", ""):
     files |= {place + str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
@@ -35,7 +40,14 @@ if platform != "any":
 
 names = sorted(files, key=lambda name: (name.startswith(info), name))
 record = io.StringIO()
-rows = [[name, "sha256=" + base64.urlsafe_b64encode(hashlib.sha256(files[name]).digest()).decode().rstrip("="), len(files[name])] for name in names]
+rows = [
+    [
+        name,
+        "sha256=" + base64.urlsafe_b64encode(hashlib.sha256(files[name]).digest()).decode().rstrip("="),
+        len(files[name]),
+    ]
+    for name in names
+]
 csv.writer(record, lineterminator="\n").writerows([*rows, [f"{info}/RECORD", "", ""]])
 files[f"{info}/RECORD"] = record.getvalue().encode()
 

@@ -28,7 +28,9 @@ def check_versions() -> None:
     for name, oldest in _OLDEST.items():
         for found in importlib.metadata.distributions(name=name):
             if tuple(int(part) for part in re.findall(r"\d+", found.version)[:2]) < oldest:
-                faults.append(f'Windrow does not work with {name} {found.version}: require "{name.lower()}>={oldest[0]}.{oldest[1]}"')
+                faults.append(
+                    f'Windrow does not work with {name} {found.version}: require "{name.lower()}>={oldest[0]}.{oldest[1]}"'
+                )
     if faults:
         raise DefinitionError("\n".join(faults))
 
@@ -71,19 +73,32 @@ class Search:
         if self.error:
             text = describe(self.error)
             is_certain = isinstance(self.error, DefinitionError) or not self.has_placeholders()
-            found.append(text if is_certain else f"with placeholders for what is missing, the import has ended at {text}")
+            found.append(
+                text if is_certain else f"with placeholders for what is missing, the import has ended at {text}"
+            )
         return found
 
     def _replace(self, error: BaseException) -> bool:
         """Adds placeholders for the cause of an error, and reports whether there are new ones."""
         for cause in _causes(error):
             place = _traceback.place(cause.__traceback__) or _traceback.place(error.__traceback__)
-            if names := [name for name in _settings.missing(cause) or _environment.blamed(cause) if name not in self.variables]:
+            if names := [
+                name for name in _settings.missing(cause) or _environment.blamed(cause) if name not in self.variables
+            ]:
                 for name in names:
-                    self.variables[name], os.environ[name] = _environment.place(name) or place, _environment.placeholder(name)
+                    self.variables[name], os.environ[name] = (
+                        _environment.place(name) or place,
+                        _environment.placeholder(name),
+                    )
                 return True
             top = (cause.name or "").partition(".")[0] if isinstance(cause, ModuleNotFoundError) else ""
-            if top and top not in sys.modules and top not in _missing.packages and not _unavailable.find(top) and not importlib.util.find_spec(top):
+            if (
+                top
+                and top not in sys.modules
+                and top not in _missing.packages
+                and not _unavailable.find(top)
+                and not importlib.util.find_spec(top)
+            ):
                 _missing.packages[top] = place
                 return True
         return False
@@ -91,7 +106,11 @@ class Search:
     def _forget_modules(self) -> None:
         """Lets the next import run the user's files again. Django cannot be set up twice, so after its settings it starts anew, with its apps."""
         conf = sys.modules.get("django.conf")
-        files = {name: str(vars(module).get("__file__") or "") for name, module in sys.modules.items() if name not in self._before and module}
+        files = {
+            name: str(vars(module).get("__file__") or "")
+            for name, module in sys.modules.items()
+            if name not in self._before and module
+        }
         suffixes = tuple(importlib.machinery.EXTENSION_SUFFIXES)  # compiled code cannot be loaded twice
         kept = {"windrow", "celery", "kombu", "billiard", *sys.stdlib_module_names}
         kept |= {name.partition(".")[0] for name, file in files.items() if file.endswith(suffixes)}
@@ -122,5 +141,9 @@ def describe(error: BaseException) -> str:
     error = _settings.explain(error) or error
     if isinstance(error, DefinitionError):
         return str(error)
-    text = ": ".join(filter(None, [_traceback.place(error.__traceback__), type(error).__name__, str(error), _environment.advice(error)]))
+    text = ": ".join(
+        filter(
+            None, [_traceback.place(error.__traceback__), type(error).__name__, str(error), _environment.advice(error)]
+        )
+    )
     return text if len(text) < 1000 else text[:1000] + " …"

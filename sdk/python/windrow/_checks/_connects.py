@@ -63,7 +63,11 @@ def _note() -> None:
 
 class _Finder(importlib.abc.MetaPathFinder):
     def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
-        spec = importlib.machinery.PathFinder.find_spec(name, path) if name in _DRIVERS and not _unavailable.find(name) else None
+        spec = (
+            importlib.machinery.PathFinder.find_spec(name, path)
+            if name in _DRIVERS and not _unavailable.find(name)
+            else None
+        )
         if spec and spec.origin:
             spec.loader = _Loader(name, spec.origin)
         return spec

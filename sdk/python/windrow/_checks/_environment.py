@@ -50,9 +50,13 @@ def stop_watching() -> None:
 def _place(name: str) -> str:
     """Returns the line of the user's code that contains the name of the variable, or ""."""
     frame: types.FrameType | None = sys._getframe(2)
-    while frame and not frame.f_code.co_filename.startswith("<frozen importlib"):  # a package reads it when it is imported
+    while frame and not frame.f_code.co_filename.startswith(
+        "<frozen importlib"
+    ):  # a package reads it when it is imported
         if _traceback.package(frame.f_code.co_filename) is None:
-            return _traceback.position(frame.f_code.co_filename, frame.f_lineno) if name in frame.f_code.co_consts else ""
+            return (
+                _traceback.position(frame.f_code.co_filename, frame.f_lineno) if name in frame.f_code.co_consts else ""
+            )
         frame = frame.f_back
     return ""
 
@@ -77,7 +81,9 @@ def blamed(error: BaseException) -> list[str]:
     """Returns the missing variables that an error names, or otherwise those that its line has read."""
     names = [name for name in _missing if name not in os.environ]
     words, line = set(re.findall(r"\w{3,}", str(error))), _traceback.place(error.__traceback__)
-    return [name for name in names if name in words] or [name for name in names if line and _missing[name] == line and "NoneType" in words]
+    return [name for name in names if name in words] or [
+        name for name in names if line and _missing[name] == line and "NoneType" in words
+    ]
 
 
 def advice(error: BaseException) -> str:

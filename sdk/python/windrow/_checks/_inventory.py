@@ -27,8 +27,15 @@ def take(app: Any) -> dict[str, list[str]]:
         "tasks": [name for name in app.tasks if not name.startswith("celery.") and not _is_built_in(app.tasks[name])],
         "signal receivers": list(_receivers(settings)),
         "translations": list(_translations(settings)) if settings else [],
-        "time zones": [f"Celery: {app.timezone}", f"local time: {time.strftime('%z')}", *([f"Django: {settings.TIME_ZONE}"] if settings else [])],
-        "periodic tasks": [f"{name}: {entry.get('task')} at {entry.get('schedule')!r}".partition(" object at 0x")[0] for name, entry in entries],
+        "time zones": [
+            f"Celery: {app.timezone}",
+            f"local time: {time.strftime('%z')}",
+            *([f"Django: {settings.TIME_ZONE}"] if settings else []),
+        ],
+        "periodic tasks": [
+            f"{name}: {entry.get('task')} at {entry.get('schedule')!r}".partition(" object at 0x")[0]
+            for name, entry in entries
+        ],
     }
     return {kind: sorted(set(items)) for kind, items in found.items()}
 
@@ -39,16 +46,24 @@ def _is_built_in(value: Any) -> bool:
 
 def _receivers(settings: Any) -> Iterator[str]:
     """Yields the receivers of the signals of Django and Celery, except those that belong to a worker."""
-    kinds = tuple(sys.modules[name].Signal for name in ("django.dispatch", "celery.utils.dispatch") if name in sys.modules)
+    kinds = tuple(
+        sys.modules[name].Signal for name in ("django.dispatch", "celery.utils.dispatch") if name in sys.modules
+    )
     names: dict[Any, str] = {}
     for module in list(sys.modules.values()):
         for name, value in list(getattr(module, "__dict__", {}).items()):
             if issubclass(type(value), kinds):
                 names[value] = min(name, names.get(value, name))
-    models = sys.modules["django.apps"].apps.get_models(include_auto_created=True) if settings and "django.apps" in sys.modules else []
+    models = (
+        sys.modules["django.apps"].apps.get_models(include_auto_created=True)
+        if settings and "django.apps" in sys.modules
+        else []
+    )
     senders = {id(model): f" from {model._meta.label}" for model in models}
     for signal, name in names.items():
-        for (_, sender), receiver, *_ in list(signal.receivers) if name != "setting_changed" else []:  # only tests send that one
+        for (_, sender), receiver, *_ in (
+            list(signal.receivers) if name != "setting_changed" else []
+        ):  # only tests send that one
             if isinstance(receiver, weakref.ReferenceType):
                 receiver = receiver()
             receiver = getattr(receiver, "func", receiver)

@@ -73,7 +73,9 @@ class Graph:
             elif kind in (functools.partial, property):
                 waiting.append(value.fget if kind is property else value.func)
             elif issubclass(kind, type):
-                waiting += [member for name, member in self._members(value).items() if name in names or _is_hook(value, name)]
+                waiting += [
+                    member for name, member in self._members(value).items() if name in names or _is_hook(value, name)
+                ]
             elif kind.__module__ == "celery.local":
                 if not names & _SENDS:  # or the other task has an attempt of its own
                     with contextlib.suppress(Exception):  # it is no task
@@ -85,7 +87,9 @@ class Graph:
         """Returns the members that the user has written of a class, also the inherited ones."""
         if id(kind) not in self._classes:
             own = [base for base in reversed(kind.__mro__) if is_own(vars(base).get("__module__"))]
-            self._classes[id(kind)] = {name: member for base in own for name, member in vars(base).items() if _has_code(member)}
+            self._classes[id(kind)] = {
+                name: member for base in own for name, member in vars(base).items() if _has_code(member)
+            }
         return self._classes[id(kind)]
 
     def _add_unique_methods(self, users: dict[str, list[types.FunctionType]]) -> None:
@@ -136,7 +140,10 @@ def imports(function: types.FunctionType) -> Iterator[tuple[str, tuple[str, ...]
     for code in codes(function.__code__):
         for _, module, level, members in import_statements(code):
             with contextlib.suppress(ImportError):  # a relative import outside a package
-                yield importlib.util.resolve_name("." * level + module, function.__globals__.get("__package__")), members
+                yield (
+                    importlib.util.resolve_name("." * level + module, function.__globals__.get("__package__")),
+                    members,
+                )
 
 
 def is_own(module: Any) -> bool:
@@ -153,7 +160,9 @@ def _has_code(member: Any) -> bool:
 @functools.cache
 def _is_hook(kind: type, name: str) -> bool:
     """Reports whether Python or a package can call a method."""
-    return name.startswith("__") or any(name in vars(base) and not is_own(vars(base).get("__module__")) for base in kind.__mro__)
+    return name.startswith("__") or any(
+        name in vars(base) and not is_own(vars(base).get("__module__")) for base in kind.__mro__
+    )
 
 
 def _closure(function: types.FunctionType) -> list[Any]:

@@ -133,7 +133,11 @@ class _File:
             elif isinstance(node, (ast.Assign, ast.AnnAssign)):
                 target = node.targets[0] if isinstance(node, ast.Assign) else node.target
                 yield from _in_settings(self._value(target), position(self.name, node.lineno), ignored)
-                if getattr(target, "id", "") == "EMAIL_HOST" and (host := self._value(target)) and isinstance(host, str):  # of Django
+                if (
+                    getattr(target, "id", "") == "EMAIL_HOST"
+                    and (host := self._value(target))
+                    and isinstance(host, str)
+                ):  # of Django
                     port, login = (getattr(self.module, name, None) for name in ("EMAIL_PORT", "EMAIL_HOST_USER"))
                     yield Service("smtp", position(self.name, node.lineno), host=host, port=port, login=login)
             elif isinstance(node, ast.ClassDef):
@@ -233,7 +237,13 @@ def _of_url(url: str, place: str) -> Service | None:
         database = "" if _TYPES[match[1]] == "http" else parts.path.strip("/")
         scheme = "http" if match[1] == "http" else ""  # otherwise, the type says it
         return Service(
-            _TYPES[match[1]], place, host=parts.hostname, port=parts.port, login=parts.username, database=database, scheme=scheme
+            _TYPES[match[1]],
+            place,
+            host=parts.hostname,
+            port=parts.port,
+            login=parts.username,
+            database=database,
+            scheme=scheme,
         )
     return None
 
@@ -251,4 +261,6 @@ def _in_settings(value: Any, place: str, ignored: frozenset[str], depth: int = 0
             yield Service(_TYPES[engine], place, **{name: value.get(key) for name, key in given.items()})
             return
         for name, part in list(value.items()):
-            yield from _in_settings(part, place, frozenset() if name == "LOCATION" else ignored, depth + 1)  # a cache can be in the broker
+            yield from _in_settings(
+                part, place, frozenset() if name == "LOCATION" else ignored, depth + 1
+            )  # a cache can be in the broker

@@ -24,7 +24,8 @@ def explain(error: BaseException) -> SettingsError | None:
             place = _traceback.place(cause.__traceback__)
             return SettingsError(
                 f"{place}: {type(settings).__name__} needs environment variables. Tasks have neither those of your machine nor"
-                " those in .env, so set them in pyproject.toml:\n" + "\n".join(["[tool.windrow.env]", *(f'{name} = ""' for name in names)])
+                " those in .env, so set them in pyproject.toml:\n"
+                + "\n".join(["[tool.windrow.env]", *(f'{name} = ""' for name in names)])
             )
         cause = cause.__cause__ or cause.__context__
     return None
@@ -56,7 +57,9 @@ def variables(error: Any, kind: Any) -> list[str]:
         if not fault["type"].endswith("missing"):
             continue
         place = [str(part) for part in fault["loc"]]
-        prefix = config.get("env_prefix", "") if place[0] in getattr(kind, "model_fields", ()) else ""  # aliases have none
+        prefix = (
+            config.get("env_prefix", "") if place[0] in getattr(kind, "model_fields", ()) else ""
+        )  # aliases have none
         for parts in _values(place, _field(place, kind)) if delimiter else [place[:1]]:
             name = prefix + (delimiter or "").join(parts)
             names[name if config.get("case_sensitive") else name.upper()] = None

@@ -24,7 +24,11 @@ _LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
 _CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
 _STORE_GLOBAL = dis.opmap["STORE_GLOBAL"]
 _STORES = {dis.opmap["STORE_ATTR"], dis.opmap["STORE_SUBSCR"]}
-_SUMS = [bytes([dis.opmap["BINARY_OP"], number]) for number, (_, sign) in enumerate(getattr(dis, "_nb_ops", ())) if sign in _COUNTS]
+_SUMS = [
+    bytes([dis.opmap["BINARY_OP"], number])
+    for number, (_, sign) in enumerate(getattr(dis, "_nb_ops", ()))
+    if sign in _COUNTS
+]
 
 _LOST = "loses this value when the attempt ends: keep it in a database or in windrow.state"
 _NO_PROCESSES = "the sandbox has no processes. To work in parallel, start other tasks"
@@ -54,7 +58,9 @@ def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True)
     for package, users in _unavailable_packages(graph):
         if with_obstacles or package.optional:
             names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))
-            lines.append(f"{package}. {'These tasks can reach it' if package.optional else 'These tasks fail if they use it'}: {names}")
+            lines.append(
+                f"{package}. {'These tasks can reach it' if package.optional else 'These tasks fail if they use it'}: {names}"
+            )
     lines += [f"{position(file, line)}: {text}" for file, line, text in sorted(found)]
     return limited(lines, _MAX_WARNINGS)
 
@@ -68,9 +74,16 @@ def limited(warnings: list[str], count: int = 49) -> list[str]:
 def obstacles(tasks: list[Any], *checks: _Check) -> list[list[str]]:
     """Returns for each task the lines at which it would fail. Of those with the same reason, it has only one."""
     graph = _reachable.Graph(tasks)
-    found = [(function, line, text) for function in graph.functions() for line, text in _all(function, False, checks) if not text.endswith(_LOST)]
+    found = [
+        (function, line, text)
+        for function in graph.functions()
+        for line, text in _all(function, False, checks)
+        if not text.endswith(_LOST)
+    ]
     for package, users in _unavailable_packages(graph):
-        found += [(function, function.__code__.co_firstlineno, str(package)) for function in users if not package.optional]
+        found += [
+            (function, function.__code__.co_firstlineno, str(package)) for function in users if not package.optional
+        ]
     places: list[dict[str, str]] = [{} for _ in tasks]
     for function, line, text in found:
         for index in graph.tasks([function]):
@@ -122,7 +135,11 @@ def _is_worth_reading(code: types.CodeType, names: dict[str, Any]) -> bool:
     if _STORE_GLOBAL in operations or (operations & _STORES and any(sign in code.co_code for sign in _SUMS)):
         return True
     values = [names[name] for name in code.co_names if name in names]
-    return any(_is_empty_container(value) or any(_about(value, name) for name in (code.co_names if type(value) is types.ModuleType else [""])) for value in values)
+    return any(
+        _is_empty_container(value)
+        or any(_about(value, name) for name in (code.co_names if type(value) is types.ModuleType else [""]))
+        for value in values
+    )
 
 
 def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str, Any]) -> Iterator[tuple[int, str]]:
@@ -170,7 +187,13 @@ def _failing_imports(code: types.CodeType) -> Iterator[tuple[int, str]]:
         package = module.partition(".")[0]
         if any(_PROCESSES.fullmatch(f"{module}.{member}") for member in ("", *members)):
             text = _NO_PROCESSES
-        elif level or package in sys.modules or _missing.is_caught(code, 2 * at) or _unavailable.find(package) or importlib.util.find_spec(package):
+        elif (
+            level
+            or package in sys.modules
+            or _missing.is_caught(code, 2 * at)
+            or _unavailable.find(package)
+            or importlib.util.find_spec(package)
+        ):
             continue
         else:
             text = f"No module named {package!r}, so this import will fail"

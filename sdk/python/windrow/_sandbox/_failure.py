@@ -56,7 +56,9 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     if isinstance(error, Cancelled) and _wait.function.is_cancelled:
         return 0  # so that the children of its clean-up start. The cluster ends the task as revoked
     failure = describe(error, task)
-    if advice := _user_module.advice(error) or (_advice(error) if task else _environment.advice(error)):  # during an upload, the command line knows more
+    if advice := _user_module.advice(error) or (
+        _advice(error) if task else _environment.advice(error)
+    ):  # during an upload, the command line knows more
         failure["message"] += f": {advice}"
         if sys.version_info >= (3, 11):
             error.add_note(advice)
@@ -73,7 +75,9 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     if isinstance(error, MemoryError):
         if sys.platform == "wasi":
             with contextlib.suppress(MemoryError):
-                _ = [bytearray(1 << 30) for _ in range(3)]  # more than any limit, so that the host records the type out_of_memory
+                _ = [
+                    bytearray(1 << 30) for _ in range(3)
+                ]  # more than any limit, so that the host records the type out_of_memory
         return 1
     _inspect.fail(_fitting(failure), error)
     return 1

@@ -55,7 +55,11 @@ def _requests(requests: Any) -> None:
     steps = (requests.Session.request, requests.Session.send, requests.adapters.HTTPAdapter.send)
     below = (urllib3.HTTPConnectionPool.urlopen, connection.__base__.putrequest, connection.__base__.getresponse)
     for step in (*steps, *below):  # Sentry and others wrap them, and would record these requests
-        if type(step) is not type(warm) or step.__globals__["__name__"].partition(".")[0] not in ("requests", "urllib3", "http"):
+        if type(step) is not type(warm) or step.__globals__["__name__"].partition(".")[0] not in (
+            "requests",
+            "urllib3",
+            "http",
+        ):
             return
     connect, connection._new_conn = connection._new_conn, lambda _: _Socket()
     quiet = logging.root.manager.disable

@@ -37,7 +37,9 @@ def manifest() -> dict[str, Any]:
         except DefinitionError as e:
             faults.append(str(e))
         for param in sorted(getattr(flow, "_shown", ())):
-            warnings.append(f"runs of {name} show their parameter {param}, although a task redacts it: let the task read it with windrow.secret")
+            warnings.append(
+                f"runs of {name} show their parameter {param}, although a task redacts it: let the task read it with windrow.secret"
+            )
     if faults:
         raise DefinitionError("\n".join(faults))
     found = {
@@ -54,7 +56,9 @@ def manifest() -> dict[str, Any]:
 def describe(task: Task[Any, Any]) -> dict[str, Any]:
     """Returns the entry of a task, or raises DefinitionError."""
     if not _NAME.fullmatch(task.name):
-        raise DefinitionError(f"task {task.name}: the name must start with a letter or _, followed by A-Z, a-z, 0-9, _, . and -")
+        raise DefinitionError(
+            f"task {task.name}: the name must start with a letter or _, followed by A-Z, a-z, 0-9, _, . and -"
+        )
     return task.describe()
 
 

@@ -93,7 +93,9 @@ def compile_all(names: Iterable[str]) -> None:
         if parent == "django.db.backends" and is_package:
             waiting.append(f"{name}.base")
         if is_package and any(os.path.exists(os.path.join(path, file)) for file in ("apps.py", "models.py")):
-            waiting += [f"{name}.{inner}" for inner in _OF_DJANGO] if os.path.isdir(os.path.join(FOLDER, "django")) else ()
+            waiting += (
+                [f"{name}.{inner}" for inner in _OF_DJANGO] if os.path.isdir(os.path.join(FOLDER, "django")) else ()
+            )
 
 
 def _compile(path: str, file: str) -> types.CodeType | None:
@@ -140,7 +142,9 @@ def _imports(code: types.CodeType, package: str) -> Iterator[str]:
 
 def _get_code(self: Any, fullname: str) -> Any:
     is_current = self.path not in _digests or _digests[self.path] == _digest(self.path)
-    return (is_current and _codes.get(self.path)) or super(importlib.machinery.SourceFileLoader, self).get_code(fullname)
+    return (is_current and _codes.get(self.path)) or super(importlib.machinery.SourceFileLoader, self).get_code(
+        fullname
+    )
 
 
 def use() -> None:

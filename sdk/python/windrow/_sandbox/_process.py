@@ -60,7 +60,9 @@ def end_import() -> None:
     _windrow.forget_threads()
     _random.Random.setstate(random._inst, state)
     for pool in gc.get_objects():
-        if issubclass(type(pool), concurrent.futures.thread.ThreadPoolExecutor):  # it would wait for workers that no longer exist
+        if issubclass(
+            type(pool), concurrent.futures.thread.ThreadPoolExecutor
+        ):  # it would wait for workers that no longer exist
             pool._threads.clear()
             pool._idle_semaphore = threading.Semaphore(0)
 

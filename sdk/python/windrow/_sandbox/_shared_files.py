@@ -94,11 +94,20 @@ def _apply() -> None:
             current.difference_update(changed & {path})
             continue
         changed.add(path)
-        received.append((path, None if change.get("deleted") else _text(None if change.get("folder") else (change.get("size", 0), change.get("modified", 0)))))
+        received.append(
+            (
+                path,
+                None
+                if change.get("deleted")
+                else _text(None if change.get("folder") else (change.get("size", 0), change.get("modified", 0))),
+            )
+        )
         if change.get("folder"):
             _create_folder(path)
             continue
-        if change.get("deleted") or os.path.isdir(path):  # a file stays the same one, because it can be open during a wait
+        if change.get("deleted") or os.path.isdir(
+            path
+        ):  # a file stays the same one, because it can be open during a wait
             _remove(path)
         if not change.get("deleted"):
             _create_folder(os.path.dirname(path))
@@ -138,7 +147,10 @@ def _text(version: tuple[int, ...] | None) -> str:
 def changes() -> dict[str, str | None]:
     """Returns the paths that the attempt has changed: with a text for the version of a file, with FOLDER, or with None if they are deleted."""
     now = versions()
-    return {**dict.fromkeys(at_start.keys() - now.keys()), **{path: _text(version) for path, version in now.items() - at_start.items()}}
+    return {
+        **dict.fromkeys(at_start.keys() - now.keys()),
+        **{path: _text(version) for path, version in now.items() - at_start.items()},
+    }
 
 
 def save() -> None:
@@ -153,11 +165,18 @@ def save() -> None:
 
         for path in sorted(at_start.keys() - now.keys()):
             write(path=path, deleted=True)
-        for path, version in sorted(now.items() - at_start.items() | {(path, now[path]) for path in copies & now.keys()}):
+        for path, version in sorted(
+            now.items() - at_start.items() | {(path, now[path]) for path in copies & now.keys()}
+        ):
             if version is None:
                 write(path=path, folder=True)
                 continue
-            write(path=path, size=version[0], modified=version[1], **({"copy": True} if version == at_start.get(path) else {}))
+            write(
+                path=path,
+                size=version[0],
+                modified=version[1],
+                **({"copy": True} if version == at_start.get(path) else {}),
+            )
             with open(path, "rb") as file:
                 while piece := file.read(_PIECE):
                     layer.write(piece)

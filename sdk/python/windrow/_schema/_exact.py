@@ -18,7 +18,13 @@ from ._scalars import Invalid
 
 Check = Callable[[Any], None]
 
-_CONVERTED = (decimal.Decimal, datetime.date, datetime.timedelta, enum.Enum, tuple)  # a NamedTuple is a list without names
+_CONVERTED = (
+    decimal.Decimal,
+    datetime.date,
+    datetime.timedelta,
+    enum.Enum,
+    tuple,
+)  # a NamedTuple is a list without names
 _SIMPLE = (str, int, float, *_CONVERTED)
 _known: dict[Any, Check] = {}
 
@@ -60,10 +66,16 @@ def _once(hint: Any, build: Callable[[], Check | None]) -> Check:
 
 
 def _record(hint: Any, kind: Any) -> Check:
-    hints = {name: field.annotation for name, field in kind.model_fields.items()} if hasattr(kind, "model_fields") else _records._field_hints(hint)
+    hints = (
+        {name: field.annotation for name, field in kind.model_fields.items()}
+        if hasattr(kind, "model_fields")
+        else _records._field_hints(hint)
+    )
     fields = [(name, found) for name, part in hints.items() if (found := of(part))]
     is_dict = typing.is_typeddict(kind)
-    lost = [name for name, part in hints.items() if isinstance(part, dataclasses.InitVar) or part is dataclasses.InitVar]
+    lost = [
+        name for name, part in hints.items() if isinstance(part, dataclasses.InitVar) or part is dataclasses.InitVar
+    ]
 
     def check(value: Any) -> None:
         if type(value) is not kind and _records.is_subclass(type(value), kind):
@@ -89,7 +101,9 @@ def _union(options: list[Any]) -> Check:
         own = [part for kind, part in checks if kind is type(value)]
         if load and type(value) in simple and type(got := load(_json.decoded(value))) is not type(value):
             if got != value or isinstance(value, tuple):
-                raise Invalid(f"this {type(value).__name__} would arrive as {type(got).__name__}: keep only one of them in the type hint")
+                raise Invalid(
+                    f"this {type(value).__name__} would arrive as {type(got).__name__}: keep only one of them in the type hint"
+                )
         errors = []
         for part in own or [part for _, part in checks]:
             try:
@@ -103,4 +117,8 @@ def _union(options: list[Any]) -> Check:
 
 
 def _class(hint: Any) -> Any:
-    return _class(typing.get_args(hint)[0]) if typing.get_origin(hint) is typing.Annotated else typing.get_origin(hint) or hint
+    return (
+        _class(typing.get_args(hint)[0])
+        if typing.get_origin(hint) is typing.Annotated
+        else typing.get_origin(hint) or hint
+    )

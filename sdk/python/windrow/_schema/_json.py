@@ -143,7 +143,8 @@ def _rebuilt(value: Any, path: str, parents: tuple[int, ...], plain: Callable[[A
     parents = (*parents, id(value))
     if isinstance(value, dict):
         return {
-            _key(key, path): _rebuilt(item, f"{path}.{key}" if path else str(key), parents, plain) for key, item in value.items()
+            _key(key, path): _rebuilt(item, f"{path}.{key}" if path else str(key), parents, plain)
+            for key, item in value.items()
         }
     if isinstance(value, (list, tuple, Iterator)):  # only this function reads iterators, because that is possible once
         return [_rebuilt(item, f"{path}[{i}]", parents, plain) for i, item in enumerate(value)]

@@ -73,7 +73,11 @@ def generator() -> Any:
 def without_computed(value: Any, error: Any) -> Any:
     """Returns JSON without the computed fields that a model has refused."""
     problems = error.errors() if hasattr(error, "errors") else ()
-    places = [problem["loc"] for problem in problems if problem["type"] == "extra_forbidden" and problem["loc"][-1] in _computed]
+    places = [
+        problem["loc"]
+        for problem in problems
+        if problem["type"] == "extra_forbidden" and problem["loc"][-1] in _computed
+    ]
     if places:
         value = copy.deepcopy(value)
     for *parents, name in places:
@@ -95,7 +99,9 @@ def _with_all_names(schema: dict[str, Any], model: Any) -> dict[str, Any]:
     properties, required, choices = dict(schema.get("properties", {})), list(schema.get("required", ())), []
     for name, field in model.model_fields.items():
         aliases = getattr(field.validation_alias, "choices", [field.validation_alias])
-        names = [alias for alias in aliases if isinstance(alias, str)] + [name] * bool(by_name or not field.serialization_alias)
+        names = [alias for alias in aliases if isinstance(alias, str)] + [name] * bool(
+            by_name or not field.serialization_alias
+        )
         known = next((name for name in names if name in properties), None)
         if known is None or len(names) < 2:
             continue

@@ -16,7 +16,8 @@ def _whole(minimum: int, maximum: int | None = None) -> Callable[[Any], Any]:
     def check(value: Any) -> int:
         if type(value) is not int or value < minimum or (maximum is not None and value > maximum):
             raise ValueError(
-                f"{value!r} must be a whole number " + (f"from {minimum}" if maximum is None else f"from {minimum} to {maximum}")
+                f"{value!r} must be a whole number "
+                + (f"from {minimum}" if maximum is None else f"from {minimum} to {maximum}")
             )
         return value
 
@@ -103,7 +104,10 @@ _KINDS: dict[str, Callable[[Any], Any]] = {
 
 
 def _converters(declared: _declared.Options) -> dict[str, Callable[[Any], Any]]:
-    return {name: _whole(*limits) if kind == "integer" and limits else _KINDS[kind] for name, (kind, limits) in declared.items()}
+    return {
+        name: _whole(*limits) if kind == "integer" and limits else _KINDS[kind]
+        for name, (kind, limits) in declared.items()
+    }
 
 
 _RETRY = _converters(_declared.RETRY)
@@ -130,8 +134,14 @@ _ELSEWHERE = {
     "bind": "use `from windrow import context`, which has the attempt and its id",
     "params": "declare them as parameters of the function",
     "schedule": 'use windrow.schedule("name", "0 3 * * *", task.s(…)), or @workflow(schedule=…)',
-    **{name: f"set it in the workflow, with step.set({name}=…)" for name in ("trigger_rule", "outlets", "depends_on_past")},
-    **{name: f"set it for each call, with task.apply_async(…, {name}=…)" for name in ("countdown", "eta", "unique_key", "idempotency_key")},
+    **{
+        name: f"set it in the workflow, with step.set({name}=…)"
+        for name in ("trigger_rule", "outlets", "depends_on_past")
+    },
+    **{
+        name: f"set it for each call, with task.apply_async(…, {name}=…)"
+        for name in ("countdown", "eta", "unique_key", "idempotency_key")
+    },
 }
 
 

@@ -37,7 +37,12 @@ def is_named_tuple(kind: Any) -> bool:
 
 def has_members(kind: Any) -> bool:
     """Reports whether a class is a dataclass, a TypedDict, a NamedTuple or one of attrs."""
-    return dataclasses.is_dataclass(kind) or typing.is_typeddict(kind) or is_named_tuple(kind) or hasattr(kind, "__attrs_attrs__")
+    return (
+        dataclasses.is_dataclass(kind)
+        or typing.is_typeddict(kind)
+        or is_named_tuple(kind)
+        or hasattr(kind, "__attrs_attrs__")
+    )
 
 
 def is_subclass(given: Any, kind: Any) -> bool:
@@ -47,7 +52,9 @@ def is_subclass(given: Any, kind: Any) -> bool:
 
 
 def narrowed(given: type, kind: type) -> Invalid:
-    return Invalid(f"{given.__name__} would arrive as its base class: write {kind.__name__} | {given.__name__} in the type hint")
+    return Invalid(
+        f"{given.__name__} would arrive as its base class: write {kind.__name__} | {given.__name__} in the type hint"
+    )
 
 
 def refuse_subclasses(kind: Any, names: set[str], parent: Any = None) -> None:
@@ -83,7 +90,9 @@ def _dataclass_member(field: dataclasses.Field[Any]) -> Member:
     missing = dataclasses.MISSING
     factory: Any = field.default_factory
     default = factory() if factory in (list, dict) else field.default
-    return Member(field.name, Any, field.default is missing and factory is missing, NO_DEFAULT if default is missing else default)
+    return Member(
+        field.name, Any, field.default is missing and factory is missing, NO_DEFAULT if default is missing else default
+    )
 
 
 def _typed_dict_member(kind: Any, name: str, hint: Any) -> Member:
@@ -165,7 +174,9 @@ def pydantic_v1(kind: Any) -> tuple[dict[str, Any], _scalars.Load]:
 def pydantic(hint: Any) -> tuple[dict[str, Any], _scalars.Load]:
     """Uses the schema and the validation of pydantic 2, for its models and all other types that it knows."""
     adapter = sys.modules["pydantic"].TypeAdapter(hint)
-    names = {"by_name": True} if "by_name" in inspect.signature(adapter.validate_python).parameters else {}  # since pydantic 2.11
+    names = (
+        {"by_name": True} if "by_name" in inspect.signature(adapter.validate_python).parameters else {}
+    )  # since pydantic 2.11
     ignores = isinstance(hint, type) and getattr(hint, "model_config", {}).get("extra") != "allow"
 
     def validate(value: Any) -> Any:

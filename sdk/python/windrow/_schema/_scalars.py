@@ -170,7 +170,12 @@ def _schema(kind: Any, format: str | None = None) -> dict[str, Any]:
 
 
 # The format "date-time" would refuse times without a time zone.
-DATETIME = {"type": "string", "format": "iso-date-time", "pattern": r"^\d{4}-\d\d-\d\d", "examples": ["2027-01-31T09:00:00Z"]}
+DATETIME = {
+    "type": "string",
+    "format": "iso-date-time",
+    "pattern": r"^\d{4}-\d\d-\d\d",
+    "examples": ["2027-01-31T09:00:00Z"],
+}
 
 SCALARS: dict[Any, tuple[dict[str, Any], Load]] = {
     str: (_schema("string"), _str),

@@ -38,7 +38,9 @@ class Signature:
                 p.default is p.empty,
                 _records.NO_DEFAULT if p.default is p.empty else p.default,
             )
-            self.checks["*" if p.kind is p.VAR_POSITIONAL else "**" if p.kind is p.VAR_KEYWORD else name] = _exact.of(hints.get(name))
+            self.checks["*" if p.kind is p.VAR_POSITIONAL else "**" if p.kind is p.VAR_KEYWORD else name] = _exact.of(
+                hints.get(name)
+            )
             if p.kind is p.VAR_POSITIONAL:
                 self.rest = slot.type
             elif p.kind is p.VAR_KEYWORD:
@@ -76,7 +78,12 @@ class Signature:
         for i, slot in enumerate(self.slots):
             starts = (f"kwargs.{slot.name}", f"input.{slot.name}", *[f"args.{i}"] * (i < self.positional))
             # With a schema, the node finds the other places of the user's paths.
-            named = [path[len(start) :] for path in found for start in starts if self.rest and f"{path}.".startswith(f"{start}.")]
+            named = [
+                path[len(start) :]
+                for path in found
+                for start in starts
+                if self.rest and f"{path}.".startswith(f"{start}.")
+            ]
             for path in (*named, *_secrets(slot.type.schema, ())):
                 found[f"kwargs.{slot.name}{path}"] = found[f"input.{slot.name}{path}"] = None
                 if i < self.positional:
@@ -95,7 +102,9 @@ class Signature:
 
     def check(self, args: Sequence[Any], kwargs: dict[str, Any]) -> None:
         """Raises InvalidArguments if an argument would arrive with another class."""
-        chained = any(slot.required and slot.name not in kwargs for slot in self.slots[len(args) : self.positional])  # a result comes first
+        chained = any(
+            slot.required and slot.name not in kwargs for slot in self.slots[len(args) : self.positional]
+        )  # a result comes first
         names = [slot.name for slot in self.slots[chained : self.positional]] + ["*"] * len(args)
         try:
             for name, value in (*zip(names, args), *kwargs.items()):

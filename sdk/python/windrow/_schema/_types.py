@@ -84,7 +84,9 @@ def of(hint: Any) -> Type:
         return _choice({value: value for value in args})
     if origin is typing.Union or origin is types.UnionType:
         if datetime.date in args:  # a datetime accepts the text of a date, too
-            args = tuple(sorted(args, key=lambda arg: arg is datetime.datetime and args.index(arg) < args.index(datetime.date)))
+            args = tuple(
+                sorted(args, key=lambda arg: arg is datetime.datetime and args.index(arg) < args.index(datetime.date))
+            )
         return _union([of(arg) for arg in args])
     kind = origin or hint
     if kind in SCALARS:

@@ -6,7 +6,13 @@ from typing import Any
 
 from sqlalchemy.dialects.postgresql.psycopg import PGDialectAsync_psycopg
 
-_UNKNOWN = ("ssl", "command_timeout", "statement_cache_size", "prepared_statement_cache_size", "prepared_statement_name_func")
+_UNKNOWN = (
+    "ssl",
+    "command_timeout",
+    "statement_cache_size",
+    "prepared_statement_cache_size",
+    "prepared_statement_name_func",
+)
 """Options of asyncpg that psycopg does not need here. The connection decides about TLS."""
 
 
@@ -25,7 +31,9 @@ class PGDialect_asyncpg(PGDialectAsync_psycopg):  # type: ignore[misc]
         if (timeout := options.pop("timeout", None)) is not None:
             options["connect_timeout"] = max(int(timeout), 1)
         if settings := options.pop("server_settings", None):
-            options["options"] = " ".join(f"-c {name}={str(value).replace(' ', chr(92) + ' ')}" for name, value in settings.items())
+            options["options"] = " ".join(
+                f"-c {name}={str(value).replace(' ', chr(92) + ' ')}" for name, value in settings.items()
+            )
         return super().connect(*args, **options)
 
 

@@ -53,7 +53,12 @@ def _patch(signers: Any) -> None:
     sign_url, sign_post = signers.RequestSigner.generate_presigned_url, signers.S3PostPresigner.generate_presigned_post
 
     def generate_presigned_url(
-        self: Any, request_dict: Any, operation_name: str, expires_in: int = 3600, region_name: Any = None, signing_name: Any = None
+        self: Any,
+        request_dict: Any,
+        operation_name: str,
+        expires_in: int = 3600,
+        region_name: Any = None,
+        signing_name: Any = None,
     ) -> Any:
         missing = "only URLs of S3 can be presigned with a connection"
         if self._credentials and (signing_name or self.signing_name) == "s3":

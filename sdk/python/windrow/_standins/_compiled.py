@@ -17,9 +17,13 @@ class _Finder(importlib.abc.MetaPathFinder):
     def find_spec(self, name: str, path: Any, target: Any = None) -> importlib.machinery.ModuleSpec | None:
         if name not in _INSTEAD:
             return None
-        if path and not any(os.path.isfile(os.path.join(folder, "psycopg.py")) for folder in path):  # before SQLAlchemy 2
+        if path and not any(
+            os.path.isfile(os.path.join(folder, "psycopg.py")) for folder in path
+        ):  # before SQLAlchemy 2
             return None
-        return importlib.util.spec_from_file_location(name, os.path.join(os.path.dirname(__file__), _INSTEAD[name] + ".py"))
+        return importlib.util.spec_from_file_location(
+            name, os.path.join(os.path.dirname(__file__), _INSTEAD[name] + ".py")
+        )
 
 
 def install() -> None:

@@ -98,8 +98,14 @@ class _Converter:
             return str(value)
         if isinstance(value, (datetime.date, datetime.time)) and not self.options & OPT_PASSTHROUGH_DATETIME:
             return _time(value, self.options)
-        if dataclasses.is_dataclass(value) and not isinstance(value, type) and not self.options & OPT_PASSTHROUGH_DATACLASS:
-            return {field.name: getattr(value, field.name) for field in dataclasses.fields(value) if field.name[0] != "_"}
+        if (
+            dataclasses.is_dataclass(value)
+            and not isinstance(value, type)
+            and not self.options & OPT_PASSTHROUGH_DATACLASS
+        ):
+            return {
+                field.name: getattr(value, field.name) for field in dataclasses.fields(value) if field.name[0] != "_"
+            }
         if isinstance(value, Fragment):
             return loads(value.contents)
         if self.options & OPT_SERIALIZE_NUMPY and hasattr(value, "tolist"):

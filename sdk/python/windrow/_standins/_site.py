@@ -34,4 +34,6 @@ def run(folder: str) -> None:
 
 
 def _warn(file: str, error: str) -> None:
-    warnings.append(f"{file.removeprefix(root)} has failed at the start of Python, so tasks run without what it does: {error}")
+    warnings.append(
+        f"{file.removeprefix(root)} has failed at the start of Python, so tasks run without what it does: {error}"
+    )

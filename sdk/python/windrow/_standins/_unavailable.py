@@ -99,7 +99,11 @@ def stop(error: Fatal) -> NoReturn:
 
 def _refuse(member: Any, *_: Any) -> NoReturn:
     package = member.__unavailable__
-    advice = "" if package.optional else f'. If the task can do without it, add "{package.package}" to optional-packages in [tool.windrow]'
+    advice = (
+        ""
+        if package.optional
+        else f'. If the task can do without it, add "{package.package}" to optional-packages in [tool.windrow]'
+    )
     error = Fatal(f"{member.__qualname__} was used, but {package}{advice}", type="unavailable_package")
     if not package.optional and not _is_defining():
         stop(error)
@@ -136,9 +140,13 @@ class _Member(abc.ABCMeta):
 
     # Without one of these methods, Python would raise a TypeError, which a task can catch unnoticed.
     __getitem__ = __setitem__ = __delitem__ = __enter__ = __neg__ = __pos__ = __abs__ = __invert__ = __round__ = _derive
-    __or__ = __and__ = __xor__ = __lshift__ = __rshift__ = __ror__ = __rand__ = __rxor__ = __rlshift__ = __rrshift__ = _derive
+    __or__ = __and__ = __xor__ = __lshift__ = __rshift__ = __ror__ = __rand__ = __rxor__ = __rlshift__ = __rrshift__ = (
+        _derive
+    )
     __add__ = __sub__ = __mul__ = __matmul__ = __truediv__ = __floordiv__ = __mod__ = __divmod__ = __pow__ = _derive
-    __radd__ = __rsub__ = __rmul__ = __rmatmul__ = __rtruediv__ = __rfloordiv__ = __rmod__ = __rdivmod__ = __rpow__ = _derive
+    __radd__ = __rsub__ = __rmul__ = __rmatmul__ = __rtruediv__ = __rfloordiv__ = __rmod__ = __rdivmod__ = __rpow__ = (
+        _derive
+    )
     # Any value would be wrong, also during an import.
     __str__ = __format__ = __int__ = __float__ = __index__ = __len__ = __iter__ = __contains__ = _refuse
     __lt__ = __le__ = __gt__ = __ge__ = __next__ = __await__ = __aiter__ = __aenter__ = __aexit__ = _refuse
@@ -180,7 +188,9 @@ def _guarded_lines(file: str) -> list[tuple[range, set[str]]]:
         for block in ("body", "orelse", "finalbody", "handlers", "cases"):  # ast.walk would also visit all expressions
             statements += getattr(node, block, ())
         if isinstance(node, ast.Try):
-            caught = [handler.type or ast.Name("") for handler in node.handlers if not isinstance(handler.body[-1], ast.Raise)]
+            caught = [
+                handler.type or ast.Name("") for handler in node.handlers if not isinstance(handler.body[-1], ast.Raise)
+            ]
         elif isinstance(node, ast.With):
             caught = [item.context_expr for item in node.items if "suppress" in ast.unparse(item.context_expr)]
         else:
@@ -207,7 +217,11 @@ def _has_fallback(package: Package) -> bool:
         in_function = code.co_name != "<module>"
         wanted = _FOR_IMPORTS if in_function else {*_FOR_IMPORTS, "Exception", "BaseException", ""}
         counts = package.optional or package_of(code.co_filename) is not None
-        if counts and _is_handling(frame) and any(frame.f_lineno in lines and names & wanted for lines, names in _guarded_lines(code.co_filename)):
+        if (
+            counts
+            and _is_handling(frame)
+            and any(frame.f_lineno in lines and names & wanted for lines, names in _guarded_lines(code.co_filename))
+        ):
             return True
         if in_function:
             return False
@@ -250,7 +264,12 @@ def _check_import(name: str) -> Package | None:
     if package and _has_fallback(package):
         raise ModuleNotFoundError(str(package), name=name)
     if package:
-        package.importers.update(filter(None, (package_of(frame.f_code.co_filename) for frame in _frames() if frame.f_code.co_name == "<module>")))
+        package.importers.update(
+            filter(
+                None,
+                (package_of(frame.f_code.co_filename) for frame in _frames() if frame.f_code.co_name == "<module>"),
+            )
+        )
     return package
 
 
@@ -290,6 +309,8 @@ def install(folder: str, optional: list[str]) -> None:
     packages.update((module, package) for package in listed for module in package.modules)
     _top_names.update(module.partition(".")[0] for module in packages)
     find_spec = importlib.util.find_spec
-    importlib.util.find_spec = lambda name, package=None: None if _is_replaced(name) else find_spec(name, package)  # libraries choose with it
+    importlib.util.find_spec = lambda name, package=None: (
+        None if _is_replaced(name) else find_spec(name, package)
+    )  # libraries choose with it
     builtins.__import__ = _checked_import
     sys.meta_path.insert(1, _Finder())  # after the replacements that work

@@ -53,7 +53,9 @@ class Canvas(CanvasForm):
         """Returns the canvas with options. A canvas of several tasks has only labels."""
         if "task" in self.form:
             return self._with(**_options.options(dict(options), _options.CALL, f"task {self.form['task'].lstrip('.')}"))
-        return self._with(**_options.options(dict(options), {"labels": _options.TASK["labels"]}, "a canvas of several tasks"))
+        return self._with(
+            **_options.options(dict(options), {"labels": _options.TASK["labels"]}, "a canvas of several tasks")
+        )
 
     def _with(self, **fields: Any) -> Canvas:
         return Canvas({**self.form, **fields}, self.read)
@@ -67,7 +69,9 @@ class Canvas(CanvasForm):
     def delay(self, *args: NoReturn, **kwargs: NoReturn) -> Run:
         """Starts a run of the canvas and returns it. The run starts when this attempt has succeeded or waits."""
         if args or kwargs:
-            raise TypeError("a canvas accepts no further arguments: pass them to its first signature, as in add.s(1, 2).delay()")
+            raise TypeError(
+                "a canvas accepts no further arguments: pass them to its first signature, as in add.s(1, 2).delay()"
+            )
         return start(self)
 
     def apply_async(self, **options: Unpack[CallOptions]) -> Run:

@@ -85,12 +85,16 @@ def wait_any(*events: Any, timeout: _duration.Duration | None = None) -> Any:
     """
     runs, names = [e for e in events if isinstance(e, Run)], [e for e in events if isinstance(e, str)]
     if not events or len(runs) + len(names) < len(events):
-        raise TypeError('wait_any needs runs or names of signals, such as wait_any(*runs) or wait_any(job.delay(), "stop")')
+        raise TypeError(
+            'wait_any needs runs or names of signals, such as wait_any(*runs) or wait_any(job.delay(), "stop")'
+        )
     while not any(map(_result.has_ended, runs)):
         if signal := _result.wait(timeout, runs, names):
             return Signal(signal["name"], True if signal.get("value") is None else signal["value"])
         if timeout is not None and not any(map(_result.has_ended, runs)):
-            raise TimeoutError(f"the task has waited {_duration.seconds(timeout):g}s for {', '.join(map(repr, events[:5]))}")
+            raise TimeoutError(
+                f"the task has waited {_duration.seconds(timeout):g}s for {', '.join(map(repr, events[:5]))}"
+            )
     return next(filter(_result.has_ended, runs))
 
 

@@ -27,9 +27,9 @@ class ConnectionInfo:
 def connection_info(name: str) -> ConnectionInfo:
     """Returns what a task can know about one of its connections. It never sees passwords::
 
-        @task(connections=["warehouse"])
-        def tables():
-            schema = connection_info("warehouse").schema
+    @task(connections=["warehouse"])
+    def tables():
+        schema = connection_info("warehouse").schema
     """
     try:
         found = json.loads(_host.ask(_host.DESCRIBE, name.encode()))
@@ -37,4 +37,6 @@ def connection_info(name: str) -> ConnectionInfo:
         raise ConnectionError(e.args[-1]) from None
     if found is None:
         raise ConnectionError(f"there is no connection {name}: create it with windrow connection put {name} URL")
-    return ConnectionInfo(**{field.name: found[field.name] for field in dataclasses.fields(ConnectionInfo) if field.name in found})
+    return ConnectionInfo(
+        **{field.name: found[field.name] for field in dataclasses.fields(ConnectionInfo) if field.name in found}
+    )

@@ -70,7 +70,9 @@ def known(value: Any, what: str) -> Any:
     if isinstance(value, Context):
         raise DefinitionError("context belongs to a running task: in the function of a workflow, use workflow.run")
     if _values.has_placeholder(str(value) if isinstance(value, pathlib.PurePath) else value):
-        raise DefinitionError(f"this text is known only during the run, so a workflow cannot apply {what} to it: do this in a task")
+        raise DefinitionError(
+            f"this text is known only during the run, so a workflow cannot apply {what} to it: do this in a task"
+        )
     return value
 
 
@@ -78,7 +80,9 @@ def constant(value: Any, what: str) -> Any:
     """Returns an operand that is known at the upload."""
     for part in value if isinstance(value, tuple) else [value]:
         if isinstance(known(part, what), Value):
-            raise DefinitionError(f"this value is known only during the run, so a workflow cannot apply {what} to it: do this in a task")
+            raise DefinitionError(
+                f"this value is known only during the run, so a workflow cannot apply {what} to it: do this in a task"
+            )
     return value
 
 
@@ -123,7 +127,9 @@ def unused(value: Any) -> None:
         raise DefinitionError(f"this line adds no step: {as_step(value)}")
     if isinstance(value, Value):
         if not isinstance(value, _steps.Step):
-            raise DefinitionError("this line has no effect: order steps with >>, and change one with .after, .when, .set or .named")
+            raise DefinitionError(
+                "this line has no effect: order steps with >>, and change one with .after, .when, .set or .named"
+            )
     elif getattr(getattr(value, "gen", None), "__qualname__", "") == "_Workflows.when":
         raise DefinitionError("this line has no effect: write `with` before it, and indent its steps")
     elif hasattr(type(value), "delay"):
@@ -154,12 +160,16 @@ def _leaves(value: Any, depth: int) -> Iterator[Any]:
 def guarded(function: Any) -> Any:
     """Returns a function that does the same, with the checks."""
     if function is type or function is hasattr:
-        return lambda value, *others, **named: function(constant(value, function.__name__) if isinstance(value, Value) else value, *others, **named)
+        return lambda value, *others, **named: function(
+            constant(value, function.__name__) if isinstance(value, Value) else value, *others, **named
+        )
     if function is bool:
         return lambda value=False: bool(tested(value))
     if function is time.sleep:
         raise DefinitionError('sleep() would run once, at the upload: use first >> workflow.wait("1m") >> second')
-    if isinstance(function, (types.MethodType, types.BuiltinFunctionType)) and function.__self__ is getattr(sys.modules.get("random"), "_inst", ...):
+    if isinstance(function, (types.MethodType, types.BuiltinFunctionType)) and function.__self__ is getattr(
+        sys.modules.get("random"), "_inst", ...
+    ):
         raise DefinitionError(f"{function.__name__}() would run once, at the upload: call it in a task")
     if isinstance(function, types.MethodType):
         return types.MethodType(guarded(function.__func__), function.__self__)
@@ -179,7 +189,9 @@ def guarded(function: Any) -> Any:
     def call(*args: Any, **kwargs: Any) -> Any:
         name = function.__name__
         if function.__qualname__ in _CHANGING and _values.builder:
-            raise DefinitionError(f"{name}() would run once, at the upload: call it in a task, or use workflow.run.logical_date or workflow.run.id")
+            raise DefinitionError(
+                f"{name}() would run once, at the upload: call it in a task, or use workflow.run.logical_date or workflow.run.id"
+            )
         if name == "format" and isinstance(form := getattr(function, "__self__", None), str):
             _Formatter().vformat(form, args, kwargs)
         if name not in _PASS_TEXTS_ON or function is format:
@@ -212,7 +224,8 @@ def _changing_defaults(source: str) -> dict[int, ast.Call]:
         min([function.lineno, *(decorator.lineno for decorator in function.decorator_list)]): call
         for function in functions
         for call in ast.walk(function.args)
-        if isinstance(call, ast.Call) and ast.unparse(call.func).rpartition(".")[2] in ("today", "now", "utcnow", "uuid4")
+        if isinstance(call, ast.Call)
+        and ast.unparse(call.func).rpartition(".")[2] in ("today", "now", "utcnow", "uuid4")
     }
 
 
@@ -222,7 +235,9 @@ def _recompiled(function: types.FunctionType) -> types.FunctionType:
     if code is None:
         return function
     function.__globals__[_GLOBAL] = sys.modules[__name__]
-    copy = types.FunctionType(code, function.__globals__, function.__name__, function.__defaults__, function.__closure__)
+    copy = types.FunctionType(
+        code, function.__globals__, function.__name__, function.__defaults__, function.__closure__
+    )
     copy.__kwdefaults__ = function.__kwdefaults__
     return copy
 
@@ -236,7 +251,12 @@ def _compiled(file: str, source: str) -> dict[types.CodeType, types.CodeType]:
         return {}
     before = _functions(compile(tree, file, "exec", dont_inherit=True))
     after = _functions(compile(ast.fix_missing_locations(_Checks().visit(tree)), file, "exec", dont_inherit=True))
-    return {old: new for key, codes in before.items() if len(codes) == len(after.get(key, ())) for old, new in zip(codes, after[key])}
+    return {
+        old: new
+        for key, codes in before.items()
+        if len(codes) == len(after.get(key, ()))
+        for old, new in zip(codes, after[key])
+    }
 
 
 def _functions(module: types.CodeType) -> dict[tuple[str, int], list[types.CodeType]]:
@@ -259,7 +279,12 @@ class _Checks(ast.NodeTransformer):
         if isinstance(node, ast.pattern):  # it cannot contain calls
             return node
         match node:  # a function of the user can add steps, whatever it returns
-            case ast.Expr(ast.BinOp() | ast.Compare() | ast.Name() | ast.Call(ast.Attribute() | ast.Name("chain" | "group" | "chord"))):
+            case ast.Expr(
+                ast.BinOp()
+                | ast.Compare()
+                | ast.Name()
+                | ast.Call(ast.Attribute() | ast.Name("chain" | "group" | "chord"))
+            ):
                 node.value = _call("unused", self.visit(node.value))
                 return node
         match self.generic_visit(node):

@@ -16,7 +16,11 @@ from typing import Any
 from .. import _traceback
 from . import _host
 
-_FRAMES, _VARIABLES, _CHARACTERS = 50, 500, 600  # at most; the server masks secrets, and then shortens the texts further
+_FRAMES, _VARIABLES, _CHARACTERS = (
+    50,
+    500,
+    600,
+)  # at most; the server masks secrets, and then shortens the texts further
 _REPR_SECONDS = 0.2
 
 
@@ -50,7 +54,9 @@ def _text(value: object, seconds: float) -> str:
 
 def show_stack() -> None:
     """Ends the copy of a waiting function, with its stack as the result."""
-    frames = user_frames()[::-1] or [frame for frame, _ in traceback.walk_stack(sys._getframe(2))]  # an operator has no code of the user
+    frames = user_frames()[::-1] or [
+        frame for frame, _ in traceback.walk_stack(sys._getframe(2))
+    ]  # an operator has no code of the user
     stack, left, end = [], _VARIABLES, time.monotonic() + 15 * _REPR_SECONDS
     for frame in frames[:_FRAMES]:
         variables = list(frame.f_locals.items())[:left]
@@ -61,7 +67,9 @@ def show_stack() -> None:
                 "line": frame.f_lineno,
                 "function": frame.f_code.co_name,
                 "code": linecache.getline(frame.f_code.co_filename, frame.f_lineno).strip()[:_CHARACTERS],
-                "locals": {str(name): _text(value, min(_REPR_SECONDS, end - time.monotonic())) for name, value in variables},
+                "locals": {
+                    str(name): _text(value, min(_REPR_SECONDS, end - time.monotonic())) for name, value in variables
+                },
             }
         )
     _host.call(_host.OUTPUT, json.dumps(stack[::-1], ensure_ascii=False).encode("utf-8", "replace"))
@@ -96,7 +104,10 @@ def debug(trace: Any, **options: Any) -> None:
     class Debugger(pdb.Pdb):
         def get_stack(self, f: Any, t: Any) -> Any:
             stack, last = super().get_stack(f, t)
-            return stack, max((i for i, (frame, _) in enumerate(stack) if _traceback.package(frame.f_code.co_filename) is None), default=last)
+            return stack, max(
+                (i for i, (frame, _) in enumerate(stack) if _traceback.package(frame.f_code.co_filename) is None),
+                default=last,
+            )
 
     debugger = Debugger(**options)
     debugger.reset()

@@ -73,17 +73,25 @@ def is_optional(hint: Any) -> bool:
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if hasattr(hint, "__value__") or origin is typing.Annotated:
         return is_optional(hint.__value__ if origin is not typing.Annotated else args[0])
-    return of(hint) is Any or (origin in (typing.Union, types.UnionType, typing.Literal) and (None in args or type(None) in args))
+    return of(hint) is Any or (
+        origin in (typing.Union, types.UnionType, typing.Literal) and (None in args or type(None) in args)
+    )
 
 
 def fields(hint: Any) -> dict[str, str | int] | None:
     """Returns the key in JSON for each field of a class, or None if its values can have any keys."""
     kind = of(hint)
     if hasattr(kind, "model_fields"):  # pydantic
-        if kind.model_config.get("extra") == "allow" or kind.__pydantic_decorators__.model_serializers or "root" in kind.model_fields:
+        if (
+            kind.model_config.get("extra") == "allow"
+            or kind.__pydantic_decorators__.model_serializers
+            or "root" in kind.model_fields
+        ):
             return None
         found = {**kind.model_fields, **kind.model_computed_fields}
-        return {name: getattr(field, "serialization_alias", None) or field.alias or name for name, field in found.items()}
+        return {
+            name: getattr(field, "serialization_alias", None) or field.alias or name for name, field in found.items()
+        }
     if kind is Any or hasattr(kind, "__pydantic_serializer__"):
         return None
     if _records.is_named_tuple(kind):
@@ -128,14 +136,24 @@ def lost(given: Any, wanted: Any) -> str:
         if has_int_keys(given) and not hints:
             return "int key"
         return next(filter(None, map(lost, parts, hints or [None] * len(parts))), "")
-    differs = kind in (decimal.Decimal, datetime.date, datetime.datetime) or (is_enum(kind) and not issubclass(kind, (str, int)))
+    differs = kind in (decimal.Decimal, datetime.date, datetime.datetime) or (
+        is_enum(kind) and not issubclass(kind, (str, int))
+    )
     return kind.__name__ if differs and wanted is None else ""
 
 
 def narrowed(given: Any, wanted: Any) -> str:
     """Returns an error if the hint of a parameter has only a base class of a class in the hint of its value, or ""."""
     kinds = classes(wanted)
-    return next((str(_records.narrowed(a, b)) for a in classes(given) for b in kinds if a not in kinds and _records.is_subclass(a, b)), "")
+    return next(
+        (
+            str(_records.narrowed(a, b))
+            for a in classes(given)
+            for b in kinds
+            if a not in kinds and _records.is_subclass(a, b)
+        ),
+        "",
+    )
 
 
 def classes(hint: Any) -> list[Any]:

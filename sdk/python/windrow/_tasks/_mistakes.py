@@ -11,7 +11,9 @@ from . import _values
 from ._steps import Builder, Step
 
 _GATES = {"approve", "short_circuit", "sensor", "signal", "wait"}
-_JINJA = re.compile(r"\{\{ *(ds|ds_nodash|ts|logical_date|execution_date|data_interval_\w+|dag_run|macros|params|var|ti)\b.*?\}\}")
+_JINJA = re.compile(
+    r"\{\{ *(ds|ds_nodash|ts|logical_date|execution_date|data_interval_\w+|dag_run|macros|params|var|ti)\b.*?\}\}"
+)
 
 
 def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
@@ -22,12 +24,19 @@ def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
     by_name, last = dict(zip(definition["tasks"], steps)), last_steps(definition)
     for name, step in by_name.items():
         node = definition["tasks"][name]
-        text, fault = json.dumps([node, definition["groups"].get(node.get("group"))], ensure_ascii=False, default=str), ""
+        text, fault = (
+            json.dumps([node, definition["groups"].get(node.get("group"))], ensure_ascii=False, default=str),
+            "",
+        )
         if _values.has_placeholder(text) or not _values.is_constant([node.get("link"), node.get("link_error")]):
             fault = "has an option that is known only during the run: use a constant, or let a task start it with apply_async"
         elif found := _JINJA.search(text):
             fault = f"would receive {found[0]} unchanged: use an f-string with a parameter, a result or workflow.run.logical_date"
-        elif name in last and step is not steps[-1] and node.keys() & (_GATES if "after" not in node else {"approve", "short_circuit"}):
+        elif (
+            name in last
+            and step is not steps[-1]
+            and node.keys() & (_GATES if "after" not in node else {"approve", "short_circuit"})
+        ):
             fix = "step.when(answer.approved)" if "approve" in node else "step.after(…) or >>"
             fault = f"stops no other step, because the order of lines does not order steps: use {fix}"
         if fault := fault or _missing_input(step, builder):
@@ -49,7 +58,11 @@ def _missing_input(step: Step, builder: Builder) -> str:
         if is_used and {**getattr(other._node.get("task"), "defaults", {}), **other._node}.get("ignore_result"):
             return f"would receive None from {other._name}: remove its ignore_result"
         if is_used and other._code in builder.not_none:
-            if "when" in other._node or "trigger_rule" in step._node or any(other is side for _, sides in builder.sides for side in sides):
+            if (
+                "when" in other._node
+                or "trigger_rule" in step._node
+                or any(other is side for _, sides in builder.sides for side in sides)
+            ):
                 return f"depends on whether {other._name} is None, but only the run knows if that is skipped: {join}"
     return ""
 
@@ -62,14 +75,20 @@ def last_steps(definition: dict[str, Any]) -> list[str]:
     return [
         name
         for name, node in nodes.items()
-        if name not in used and name not in awaited and not any(f"{node.get('group', '')}.".startswith(f"{group}.") for group in awaited)
+        if name not in used
+        and name not in awaited
+        and not any(f"{node.get('group', '')}.".startswith(f"{group}.") for group in awaited)
     ]
 
 
 def _check_result(returned: Any, last: dict[str, Step]) -> None:
     """Refuses a return value that is not the result of the run."""
     given = dict.fromkeys(last, returned) if len(last) == 1 else returned
-    if isinstance(given, dict) and given.keys() == last.keys() and all(given[name] is step for name, step in last.items()):
+    if (
+        isinstance(given, dict)
+        and given.keys() == last.keys()
+        and all(given[name] is step for name, step in last.items())
+    ):
         return
     several = " return them in a dict with these keys," if len(last) > 1 else ""
     raise DefinitionError(

@@ -36,7 +36,12 @@ def definition(when: Any, options: dict[str, Any], of: str) -> dict[str, Any]:
     """Returns a schedule as in ``PUT /v1/schedules/{name}``, without what it runs."""
     zone = str(options.get("timezone") or "UTC")
     form = _form(_in_zone(when, zone))
-    if zone != "UTC" and "every" in form and not isinstance(when, dict) and _duration.seconds(form["every"]) % 86400 == 0:
+    if (
+        zone != "UTC"
+        and "every" in form
+        and not isinstance(when, dict)
+        and _duration.seconds(form["every"]) % 86400 == 0
+    ):
         raise DefinitionError(f'{of}: an interval ignores the time zone: use a cron expression such as "0 0 * * *"')
     return {**form, **_options.converted({name: _in_zone(value, zone) for name, value in options.items()}, OPTIONS, of)}
 
@@ -78,10 +83,14 @@ def schedule(name: str, when: Any, run: _canvas.Canvas, **options: Any) -> None:
     schedule("nightly", "0 3 * * *", report.s(days=1), timezone="Europe/Berlin")
     """
     if not isinstance(run, _canvas.Canvas):
-        raise DefinitionError(f"schedule {name}: {run!r} is not a canvas: use a signature such as report.s(days=1), or @workflow(schedule=…)")
+        raise DefinitionError(
+            f"schedule {name}: {run!r} is not a canvas: use a signature such as report.s(days=1), or @workflow(schedule=…)"
+        )
     target = run.form if "task" in run.form else {"canvas": run.form}
     new = {"name": name, **definition(when, options, f"schedule {name}"), **target}
-    if sys.platform == "wasi" and any(other["name"] == name and other != new for other in schedules):  # a test can import several modules
+    if sys.platform == "wasi" and any(
+        other["name"] == name and other != new for other in schedules
+    ):  # a test can import several modules
         raise DefinitionError(f"two schedules are called {name}: rename one of them")
     schedules[:] = [other for other in schedules if other["name"] != name]
     schedules.append(new)

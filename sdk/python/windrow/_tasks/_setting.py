@@ -38,4 +38,6 @@ def _read(operation: int, kind: str, name: str) -> bytes:
     try:
         return _host.ask(operation, name.encode())
     except RuntimeError as e:  # no task runs
-        raise RuntimeError(f'{e}. For a value during the import, set NAME = "${{{kind}.{name}}}" in [tool.windrow.env]') from None
+        raise RuntimeError(
+            f'{e}. For a value during the import, set NAME = "${{{kind}.{name}}}" in [tool.windrow.env]'
+        ) from None

@@ -80,7 +80,9 @@ class Step(Value):
         if name in ("result", "output", "get") and _kinds.part(self._hint, name) is None:
             raise DefinitionError(f"a step already stands for its result: remove .{name}")
         if name in ("set_upstream", "set_downstream", "on_error", "link_error", "on_failure"):
-            raise DefinitionError(f'a step has no {name}: use other.after(step), and for failures add .set(trigger_rule="one_failed")')
+            raise DefinitionError(
+                f'a step has no {name}: use other.after(step), and for failures add .set(trigger_rule="one_failed")'
+            )
         return super().__getattr__(name)
 
     def named(self, name: str) -> Step:
@@ -131,7 +133,9 @@ def truth(value: Any) -> str:
         value = value.approved
     if not isinstance(value, Value):
         if callable(value):
-            raise DefinitionError("a condition is a value, not a function or a signature: write one such as count() > 0")
+            raise DefinitionError(
+                "a condition is a value, not a function or a signature: write one such as count() > 0"
+            )
         return condition(value)
     x, kind = _values.operand(value), _kinds.of(value._hint)
     if kind in (int, float, _kinds.Number):
@@ -191,7 +195,9 @@ class Builder:
         self.groups: dict[str, dict[str, Any]] = {}
         self.path = ""  # of the group to which new steps belong
         self.conditions: list[str] = []  # of the blocks around new steps
-        self.branches: list[int] = []  # the number of steps before the arguments of each unfinished call of workflow.branch
+        self.branches: list[
+            int
+        ] = []  # the number of steps before the arguments of each unfinished call of workflow.branch
         self.shown: set[str] = set()  # parameters of the run that a task redacts
         self.sides: list[tuple[Step, list[Step]]] = []  # of each workflow.branch
         self.not_none: set[str] = set()  # the codes of the values that an if has taken for not None
@@ -217,7 +223,9 @@ class Builder:
             call = (node.get("map") or node.get("loop") or {}).get("do") or node.get("sensor", {}).get("poll")
             call = call or node.get("branch") or node.get("short_circuit") or node
             own = getattr(call.get("task"), "defaults", {})
-            around = [options for path, options in self.groups.items() if f"{node.get('group', '')}.".startswith(f"{path}.")]
+            around = [
+                options for path, options in self.groups.items() if f"{node.get('group', '')}.".startswith(f"{path}.")
+            ]
             for name in sorted(own.keys() & defaults.keys() - {"labels", "redact"}):  # a node combines these two
                 if not any(name in options for options in (node, call, *around)):
                     call[name] = own[name]
@@ -296,8 +304,13 @@ def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
         hints, redacted = _records.hints(task.function), task.signature.secrets(task.defaults.get("redact", ()))
         for i, slot in enumerate(task.signature.slots):
             if isinstance(passed := given.get(slot.name), Value):
-                if _kinds.of(hints.get(slot.name)) is datetime.date and _kinds.of(passed._hint) in (datetime.datetime, _kinds.Timestamp):
-                    raise TypeError(f'{slot.name} needs a date, not a time: add .astimezone("{building().timezone}").date()')
+                if _kinds.of(hints.get(slot.name)) is datetime.date and _kinds.of(passed._hint) in (
+                    datetime.datetime,
+                    _kinds.Timestamp,
+                ):
+                    raise TypeError(
+                        f'{slot.name} needs a date, not a time: add .astimezone("{building().timezone}").date()'
+                    )
                 if {f"kwargs.{slot.name}", f"input.{slot.name}", f"args.{i}", "args", "kwargs"} & set(redacted):
                     building().shown.update(re.findall(r"^(?:dyn\()*params\.(\w+)", passed._code))
             if slot.name in given and is_constant(value := template(given[slot.name])):
@@ -313,7 +326,9 @@ def check_hints(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> N
     for i, slot in enumerate(task.signature.slots):
         passed = args[i] if i < min(len(args), task.signature.positional) else kwargs.get(slot.name)
         if lost := _kinds.lost(passed._hint if isinstance(passed, Value) else type(passed), hints.get(slot.name)):
-            raise DefinitionError(f"task {task.name} would receive each {lost} as JSON, such as a text: give {slot.name} a full type hint, or Any")
+            raise DefinitionError(
+                f"task {task.name} would receive each {lost} as JSON, such as a text: give {slot.name} a full type hint, or Any"
+            )
         if isinstance(passed, Value) and (error := _kinds.narrowed(passed._hint, hints.get(slot.name))):
             raise DefinitionError(f"task {task.name}: {slot.name}: {error}")
 
@@ -328,7 +343,9 @@ def check_items(task: _Task, items: Any) -> None:
         task.signature.check((item,), {})
 
 
-def each(name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None, hint: Any = None) -> Step:
+def each(
+    name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None, hint: Any = None
+) -> Step:
     """Adds a step that runs a task or a workflow for each item."""
     node = {"over": template(over), "do": do, "mode": mode, "max_parallel": max_parallel}
     return Step(name, {"map": {key: value for key, value in node.items() if value is not None}}, hint)

@@ -123,10 +123,15 @@ class Task(Explained, Generic[P, R]):
 
     @overload
     def apply_async(
-        self: Task[P, Coroutine[Any, Any, T]], args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Unpack[CallOptions]
+        self: Task[P, Coroutine[Any, Any, T]],
+        args: Iterable[Any] = (),
+        kwargs: dict[str, Any] | None = None,
+        **options: Unpack[CallOptions],
     ) -> Run[T]: ...
     @overload
-    def apply_async(self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Unpack[CallOptions]) -> Run[R]: ...
+    def apply_async(
+        self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Unpack[CallOptions]
+    ) -> Run[R]: ...
     def apply_async(self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Any) -> Run[Any]:
         """Like delay, with options such as ``countdown=60``."""
         return self.s(*args, **(kwargs or {})).apply_async(**options)
@@ -140,7 +145,13 @@ class Task(Explained, Generic[P, R]):
             raise TypeError(f"map accepts one list and max_parallel: {MAP}")
         if _values.builder is not None:
             _steps.check_items(self, items)
-            return _steps.each(self.name, _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form, items, None, max_parallel)
+            return _steps.each(
+                self.name,
+                _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form,
+                items,
+                None,
+                max_parallel,
+            )
         if max_parallel is not None:
             raise TypeError("max_parallel is for workflows: give the task a concurrency_key, or use a pool")
         return _canvas.mapped("map", self.s(), (row[0] for row in self._checked(zip(items))))
@@ -244,14 +255,24 @@ def _check_parameters(task: Task[Any, Any]) -> None:
         return
     parameters = inspect.signature(task.function).parameters
     for key in keys:
-        if callable(task.defaults[key]) or set(re.findall(r"\{ *(\w+)", str(task.defaults[key]))) & {*parameters, "args", "kwargs", "input", "0"}:
-            raise DefinitionError(f"task {task.name}: {key} cannot use the arguments: set it for each call, with apply_async(…, {key}=…)")
+        if callable(task.defaults[key]) or set(re.findall(r"\{ *(\w+)", str(task.defaults[key]))) & {
+            *parameters,
+            "args",
+            "kwargs",
+            "input",
+            "0",
+        }:
+            raise DefinitionError(
+                f"task {task.name}: {key} cannot use the arguments: set it for each call, with apply_async(…, {key}=…)"
+            )
     for i, path in enumerate(task.defaults.get("redact", ())):
         if path.split(".")[0] not in ("args", "kwargs", "input", "argv"):
             task.defaults["redact"][i] = path = "kwargs." + path
         is_open = any(p.kind is p.VAR_KEYWORD for p in parameters.values())
         if path.startswith("kwargs.") and path.split(".")[1] not in parameters and not is_open:
-            raise DefinitionError(f"task {task.name}: redact names {path}: start with one of its parameters, {', '.join(parameters)}")
+            raise DefinitionError(
+                f"task {task.name}: redact names {path}: start with one of its parameters, {', '.join(parameters)}"
+            )
 
 
 def _add(function: Callable[P, R], options: dict[str, Any]) -> Task[P, R]:

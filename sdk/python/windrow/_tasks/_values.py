@@ -34,7 +34,15 @@ THOUSANDS = (("((?:[0-9]*[.])?[0-9]{1,3})", r"\1,"), ("^(-?),", r"\1"))
 
 _NUMBERS = (int, float, _kinds.Number, Any)
 _TIMES = (datetime.datetime, Timestamp)
-_SAME_TEXT = (decimal.Decimal, datetime.date, datetime.time, uuid.UUID, pathlib.Path, pathlib.PurePath, pathlib.PurePosixPath)
+_SAME_TEXT = (
+    decimal.Decimal,
+    datetime.date,
+    datetime.time,
+    uuid.UUID,
+    pathlib.Path,
+    pathlib.PurePath,
+    pathlib.PurePosixPath,
+)
 _METHODS = {"size": int, "replace": str, "split": list[str], "startsWith": bool, "endsWith": bool, "contains": bool}
 
 _WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
@@ -78,7 +86,13 @@ def _kind(value: Any) -> Any:
     """Returns the class that a value or a constant has in Python, or Any."""
     if isinstance(value, Value):
         return _kinds.of(value._hint)
-    return Timestamp if isinstance(value, datetime.datetime) else Duration if isinstance(value, datetime.timedelta) else type(value)
+    return (
+        Timestamp
+        if isinstance(value, datetime.datetime)
+        else Duration
+        if isinstance(value, datetime.timedelta)
+        else type(value)
+    )
 
 
 def _refuse(what: str, *values: Any) -> NoReturn:
@@ -149,7 +163,9 @@ def _arithmetic(sign: str, a: Any, b: Any) -> Value:
         return Value(f"({y} == 0 ? 1 / int({y}) : {code})" if isinstance(b, Value) or b == 0 else code, True, float)
     if sign in ("+", "-", "*") and set(kinds) <= set(_NUMBERS):
         x = _number(a) if sign == "+" and isinstance(b, Value) else x
-        return Value(f"{x} {sign} {y}", True, float if float in kinds else int if kinds == (int, int) else _kinds.Number)
+        return Value(
+            f"{x} {sign} {y}", True, float if float in kinds else int if kinds == (int, int) else _kinds.Number
+        )
     if sign == "+" and set(kinds) - {Any} in ({str}, {list}):
         return Value(f"{x} + {y}", True, str if str in kinds else list)
     if sign in ("+", "-") and kinds[0] is datetime.date and isinstance(b, datetime.timedelta):
@@ -172,8 +188,15 @@ def _comparison(sign: str, a: Value, b: Any) -> Value:
         return f"({value._code} == null ? null : {convert(value)})" if is_equality else convert(value)
 
     if is_equality and not known:
-        raise DefinitionError(f"{sign} needs to know the type of one side: add a type hint to its task, or compare in a task")
-    if is_equality and isinstance(b, str) and typing.get_origin(a._hint) is typing.Literal and b not in typing.get_args(a._hint):
+        raise DefinitionError(
+            f"{sign} needs to know the type of one side: add a type hint to its task, or compare in a task"
+        )
+    if (
+        is_equality
+        and isinstance(b, str)
+        and typing.get_origin(a._hint) is typing.Literal
+        and b not in typing.get_args(a._hint)
+    ):
         raise DefinitionError(f"this value is never {b!r}: use one of {', '.join(map(repr, typing.get_args(a._hint)))}")
     if decimal.Decimal in kinds and (kinds <= {decimal.Decimal, int} or isinstance(b, float)):
         return _decimal_comparison(sign, a, b)
@@ -196,11 +219,15 @@ def _comparison(sign: str, a: Value, b: Any) -> Value:
 
 def _logic(sign: str, a: Any, b: Any) -> Value:
     if not {_kind(a), _kind(b)} <= {bool, Any}:
-        raise DefinitionError(f"{sign} combines conditions: write each in parentheses, as in (a > 1) {sign} (b > 1). To order steps, use >>")
+        raise DefinitionError(
+            f"{sign} combines conditions: write each in parentheses, as in (a > 1) {sign} (b > 1). To order steps, use >>"
+        )
     return Value(f"{operand(a)} {sign * 2} {operand(b)}", True, bool)
 
 
-def _operator(write: Callable[[str, Any, Any], Value], sign: str) -> tuple[Callable[[Any, Any], Value], Callable[[Any, Any], Value]]:
+def _operator(
+    write: Callable[[str, Any, Any], Value], sign: str
+) -> tuple[Callable[[Any, Any], Value], Callable[[Any, Any], Value]]:
     return lambda self, other: write(sign, self, other), lambda self, other: write(sign, other, self)
 
 
@@ -252,7 +279,9 @@ class Value(_AnyType):  # type: ignore[misc]
 
     def __setattr__(self, name: str, value: Any) -> None:
         if not name.startswith("_"):
-            raise DefinitionError(f"a workflow cannot assign to {name}: set an option with step.set({name}=…), or change a result in a task")
+            raise DefinitionError(
+                f"a workflow cannot assign to {name}: set an option with step.set({name}=…), or change a result in a task"
+            )
         super().__setattr__(name, value)
 
     def __getitem__(self, key: Any) -> Value:
@@ -294,7 +323,13 @@ class Value(_AnyType):  # type: ignore[misc]
         """Returns a time in a zone, to format it. The zone is a ZoneInfo, or a name such as "Europe/Berlin"."""
         if _kind(self) not in (*_TIMES, Any):
             _refuse("astimezone", self)
-        name = "UTC" if zone is datetime.timezone.utc else zone if isinstance(zone, (str, Value)) else getattr(zone, "key", None)
+        name = (
+            "UTC"
+            if zone is datetime.timezone.utc
+            else zone
+            if isinstance(zone, (str, Value))
+            else getattr(zone, "key", None)
+        )
         if name is None:
             raise DefinitionError(f'{zone!r} is not the name of a time zone: use one such as "Europe/Berlin"')
         return _LocalTime(operand(self) if _kind(self) is Timestamp else f"timestamp({self._code})", name)
@@ -318,7 +353,11 @@ class Value(_AnyType):  # type: ignore[misc]
         if form == "," and _kind(self) is int:
             return str(Value(_grouped(f"json.encode({operand(self)} * 1)"), True, str))
         if form:
-            return str(self.strftime(form)) if _kind(self) in (*_TIMES, datetime.date) else _refuse(f"the format {form!r}", self)
+            return (
+                str(self.strftime(form))
+                if _kind(self) in (*_TIMES, datetime.date)
+                else _refuse(f"the format {form!r}", self)
+            )
         return f"{_OPEN}{operand(self)}{_TEXT}{_text(self)}{_CLOSE}"
 
     def __str__(self) -> str:
@@ -387,7 +426,9 @@ def _midnight(day: Value) -> _LocalTime:
 
 
 def _refuse_local(*_: Any) -> NoReturn:
-    raise DefinitionError("after astimezone, a workflow can only add or subtract a timedelta, and use .date() or .strftime(…)")
+    raise DefinitionError(
+        "after astimezone, a workflow can only add or subtract a timedelta, and use .date() or .strftime(…)"
+    )
 
 
 class _LocalTime:
@@ -401,8 +442,12 @@ class _LocalTime:
             if not part or part not in "YymBbdejAauwGVHIMSfpzZsFT%":
                 raise DefinitionError(f"a workflow cannot format %{part}: format this time in a task")
         if self._zone is None and (not isinstance(form, str) or re.search("%[zZs]", form.replace("%%", ""))):
-            raise DefinitionError("a workflow does not know the offset of a date or a calculated local time: format it in a task")
-        return Value(f"{self._code}.strftime({literal(form)}, {literal('UTC' if self._zone is None else self._zone)})", True, str)
+            raise DefinitionError(
+                "a workflow does not know the offset of a date or a calculated local time: format it in a task"
+            )
+        return Value(
+            f"{self._code}.strftime({literal(form)}, {literal('UTC' if self._zone is None else self._zone)})", True, str
+        )
 
     def date(self) -> Value:
         return Value(self.strftime("%Y-%m-%d")._code, True, datetime.date)
@@ -506,13 +551,17 @@ def template(value: Any) -> Any:
     if isinstance(value, enum.Enum):
         return template(value.value)
     if isinstance(value, str):
-        value = re.sub(rf"\$+(?={_OPEN})", rf'{_OPEN}{_TEXT}"\g<0>"{_CLOSE}', value)  # as text, they would escape the next "${"
+        value = re.sub(
+            rf"\$+(?={_OPEN})", rf'{_OPEN}{_TEXT}"\g<0>"{_CLOSE}', value
+        )  # as text, they would escape the next "${"
         return "".join(f"${{{part}}}" if i % 2 else part.replace("${", "$${") for i, part in enumerate(_pieces(value)))
     if value is None or isinstance(value, (bool, int, float)):
         return value
     if isinstance(value, dict):
         if any(_OPEN in str(key) for key in value):
-            raise DefinitionError("the key of a dict cannot be a value that is known only during the run: build the dict in a task")
+            raise DefinitionError(
+                "the key of a dict cannot be a value that is known only during the run: build the dict in a task"
+            )
         return {_json._key(key, "an argument"): template(item) for key, item in value.items()}
     if isinstance(value, (list, tuple, Iterator)):
         return [template(item) for item in value]

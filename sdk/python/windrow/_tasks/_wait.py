@@ -57,7 +57,9 @@ function = Function()
 def check_running() -> None:
     """Refuses a start or a wait after ``defer`` or ``replace``. That fails the task, which would otherwise skip a clean-up without notice."""
     if function.deferral:
-        function.deferral.refusal = function.deferral.refusal or _at_line("defer or replace has ended the function: call it outside of try and with")
+        function.deferral.refusal = function.deferral.refusal or _at_line(
+            "defer or replace has ended the function: call it outside of try and with"
+        )
         raise function.deferral
 
 
@@ -69,7 +71,12 @@ def _at_line(message: str) -> str:
 def wait(timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: Sequence[str] = ()) -> dict[str, Any]:
     """Waits for the first of the runs or signals, and returns the member ``resume`` of the envelope."""
     check_running()
-    request: dict[str, Any] = {"runs": runs, "any": len(runs) > 1, "signals": signals, "cancelled": function.is_cancelled}
+    request: dict[str, Any] = {
+        "runs": runs,
+        "any": len(runs) > 1,
+        "signals": signals,
+        "cancelled": function.is_cancelled,
+    }
     if timeout is not None:
         request["after"] = _duration.text(max(_duration.seconds(timeout), 1e-6))
     with contextlib.ExitStack() as stack:

@@ -39,7 +39,11 @@ def _callback(task: Any) -> dict[str, Any]:
     function = getattr(form.get("task"), "function", None)
     if form.pop("immutable", False):
         args, named = form.pop("args"), form.pop("kwargs", {})
-        names = [p.name for p in inspect.signature(function).parameters.values() if p.kind is p.POSITIONAL_OR_KEYWORD] if function else []
+        names = (
+            [p.name for p in inspect.signature(function).parameters.values() if p.kind is p.POSITIONAL_OR_KEYWORD]
+            if function
+            else []
+        )
         if len(args) > len(names):
             raise ValueError("pass the arguments of this callback by name")
         form["input"] = dict(**dict(zip(names, args)), **named)
@@ -47,7 +51,9 @@ def _callback(task: Any) -> dict[str, Any]:
         try:
             inspect.signature(function).bind({}, *form.get("args", ()), **form.get("kwargs", {}))
         except TypeError as e:
-            raise ValueError(f"{e}: give {function.__name__} a first parameter for the run, such as run: dict, or use .si(…)") from None
+            raise ValueError(
+                f"{e}: give {function.__name__} a first parameter for the run, such as run: dict, or use .si(…)"
+            ) from None
     return form
 
 
@@ -87,7 +93,9 @@ class Workflow(Explained):
         self._clashes = False  # it has replaced another workflow
         self.name: str = options.get("name") or getattr(function, "__name__", "")
         if of_steps := options.keys() & {*_steps.GROUP, "retries"} - _OPTIONS.keys():
-            raise DefinitionError(f'workflow {self.name}: {min(of_steps)} is an option of steps: put it into defaults, as in defaults={{"retry": 3}}')
+            raise DefinitionError(
+                f'workflow {self.name}: {min(of_steps)} is an option of steps: put it into defaults, as in defaults={{"retry": 3}}'
+            )
         known = _options.converted(options, _OPTIONS, f"workflow {self.name}")
         timing = {name: options[name] for name in _schedule.OPTIONS if options.get(name) is not None}
         self.fields = {name: value for name, value in known.items() if name not in _schedule.OPTIONS}
@@ -134,7 +142,14 @@ class Workflow(Explained):
     def map(self, items: Any, *, max_parallel: int | None = None) -> Step:
         """Adds a step that runs the workflow for each item, which is an object with its parameters."""
         _steps.building()
-        return _steps.each(self.name, {"workflow": self._child("${item}")}, items, None, max_parallel, types.GenericAlias(list, self._result_hint()))
+        return _steps.each(
+            self.name,
+            {"workflow": self._child("${item}")},
+            items,
+            None,
+            max_parallel,
+            types.GenericAlias(list, self._result_hint()),
+        )
 
     def _child(self, params: Any) -> dict[str, Any]:
         return {"name": self.name, "params": params} if params else {"name": self.name}
@@ -148,7 +163,9 @@ class Workflow(Explained):
         hints = {slot.name: declared.get(slot.name, _hint_of(slot.default)) for slot in slots}
         hints |= {slot.name: Optional[hints[slot.name]] for slot in slots if slot.default is None}
         if slots:
-            schema = _signature.complete(_types.object_schema([slot if slot.name in declared else _like_default(slot) for slot in slots]))
+            schema = _signature.complete(
+                _types.object_schema([slot if slot.name in declared else _like_default(slot) for slot in slots])
+            )
             definition["params"] = json.loads(json.dumps(schema), object_hook=_exact_decimal)
         parent, self._result = _values.builder, self._result or Any  # a workflow can run itself
         _values.builder = builder = _steps.Builder(self.timezone)
@@ -166,7 +183,9 @@ class Workflow(Explained):
             self._result = Optional[self._hints[last[0]]] if len(last) == 1 else Any
         except Exception as e:
             place = _traceback.place(e.__traceback__)
-            raise DefinitionError(f"workflow {self.name}: {place}{': ' if place else ''}{e}".replace(_values.REPR, "")) from e
+            raise DefinitionError(
+                f"workflow {self.name}: {place}{': ' if place else ''}{e}".replace(_values.REPR, "")
+            ) from e
         finally:
             _values.builder = parent
         if not builder.steps:
@@ -178,7 +197,11 @@ def _parameter(name: str, hint: Any) -> Value:
     """Returns the value of a parameter. As in a task, a float that is given as 3 is 3.0."""
     code = "params" + _values.member(name)
     if _kinds.of(hint) is float and int not in _kinds.classes(hint):
-        code = f"dyn(dyn({code}) == null ? dyn(null) : dyn({code} * 1.0))" if _kinds.is_optional(hint) else f"dyn({code} * 1.0)"
+        code = (
+            f"dyn(dyn({code}) == null ? dyn(null) : dyn({code} * 1.0))"
+            if _kinds.is_optional(hint)
+            else f"dyn({code} * 1.0)"
+        )
     return Value(code, hint=hint)
 
 
@@ -211,7 +234,9 @@ def _test(run: Any) -> dict[str, Any]:
     """Returns a call whose result is a condition."""
     call = _call(run)
     if _kinds.of(_kinds.result(call)) is decimal.Decimal:
-        raise DefinitionError(f"{_name(call)} returns a Decimal, which would count as true even if it is 0: return a bool")
+        raise DefinitionError(
+            f"{_name(call)} returns a Decimal, which would count as true even if it is 0: return a bool"
+        )
     return call
 
 
@@ -253,7 +278,9 @@ class _Workflows(Explained):
 
     def _add(self, function: Callable[..., Any], options: dict[str, Any]) -> Workflow:
         if not callable(function):
-            raise DefinitionError(f'@workflow needs a function, not {function!r}: pass options by name, such as @workflow(schedule="@daily")')
+            raise DefinitionError(
+                f'@workflow needs a function, not {function!r}: pass options by name, such as @workflow(schedule="@daily")'
+            )
         new = Workflow(function, options)
         if other := workflows.get(new.name):  # a file can be loaded twice
             old, now = (getattr(getattr(flow, "function", None), "__globals__", {}) for flow in (other, new))
@@ -350,7 +377,11 @@ class _Workflows(Explained):
         """Waits for a duration, or until a time. Nothing at all is an empty step."""
         return Step(
             "wait",
-            {"wait": {"until": template(until)} if until is not None else {"for": _duration.text(0 if duration is None else duration)}},
+            {
+                "wait": {"until": template(until)}
+                if until is not None
+                else {"for": _duration.text(0 if duration is None else duration)}
+            },
         )
 
     def sensor(

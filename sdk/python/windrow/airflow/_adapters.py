@@ -39,18 +39,28 @@ def _python(module: Any) -> None:
     base, create = module._BasePythonVirtualenvOperator, module.PythonVirtualenvOperator.__init__
 
     @functools.wraps(create)
-    def check_packages(self: Any, *args: Any, python_version: Any = None, use_dill: bool = False, **kwargs: Any) -> None:
+    def check_packages(
+        self: Any, *args: Any, python_version: Any = None, use_dill: bool = False, **kwargs: Any
+    ) -> None:
         create(self, *args, **kwargs)
         wanted, own = str(python_version or self.python_version or 3), f"3.{sys.version_info.minor}"
         if ".".join(wanted.split(".")[:2]) not in ("3", own):
-            _refused.refuse(f"{self.task_id} asks for Python {wanted}, but all tasks run on {own}", "remove python_version if the function works there")
+            _refused.refuse(
+                f"{self.task_id} asks for Python {wanted}, but all tasks run on {own}",
+                "remove python_version if the function works there",
+            )
         for line in "\n".join(map(str, self.requirements)).splitlines():
             name = re.match(r"\s*([A-Za-z0-9][\w.-]*)", line)
             if name and not line.endswith(".txt") and name[1] != "apache-airflow" and not _is_installed(name[1]):
-                _refused.refuse(f"the module lacks the package {name[1]} of {self.task_id}", "add it to requirements.txt")
+                _refused.refuse(
+                    f"the module lacks the package {name[1]} of {self.task_id}", "add it to requirements.txt"
+                )
             elif name and (pin := re.search(r"^[^;]*==\s*([\w.]*\w)", line)) and _is_installed(name[1]):
                 if not f"{(version := importlib.metadata.version(name[1]))}.".startswith(f"{pin[1]}."):
-                    _refused.refuse(f"{self.task_id} pins {name[1]} {pin[1]}, but all tasks share {version}", "change the pin, or push the DAG alone")
+                    _refused.refuse(
+                        f"{self.task_id} pins {name[1]} {pin[1]}, but all tasks share {version}",
+                        "change the pin, or push the DAG alone",
+                    )
 
     def call(self: Any) -> Any:
         os.environ.update(self.env_vars or {})
@@ -67,7 +77,11 @@ def _python(module: Any) -> None:
         return result
 
     def context_names(self: Any) -> Any:
-        return base.BASE_SERIALIZABLE_CONTEXT_KEYS | base.PENDULUM_SERIALIZABLE_CONTEXT_KEYS | base.AIRFLOW_SERIALIZABLE_CONTEXT_KEYS
+        return (
+            base.BASE_SERIALIZABLE_CONTEXT_KEYS
+            | base.PENDULUM_SERIALIZABLE_CONTEXT_KEYS
+            | base.AIRFLOW_SERIALIZABLE_CONTEXT_KEYS
+        )
 
     module.PythonVirtualenvOperator.__init__ = check_packages
     module.PythonVirtualenvOperator.execute_callable = module.ExternalPythonOperator.execute_callable = call
@@ -84,17 +98,27 @@ def _sql(module: Any) -> None:
 
     def old(name: str, argument: str) -> Any:
         def create(self: Any, *, schema: Any = None, runtime_parameters: Any = None, **kwargs: Any) -> None:
-            given = kwargs.get("conn_id") or _operator.default_args().get(argument) or argument.replace("conn_id", "default")
+            given = (
+                kwargs.get("conn_id")
+                or _operator.default_args().get(argument)
+                or argument.replace("conn_id", "default")
+            )
             options = " ".join(f"-c {setting}={value}" for setting, value in (runtime_parameters or {}).items())
             hook_params = {**(kwargs.pop("hook_params", None) or {}), **({"options": options} if options else {})}
-            module.SQLExecuteQueryOperator.__init__(self, **{"database": schema, **kwargs, "conn_id": given}, hook_params=hook_params)
+            module.SQLExecuteQueryOperator.__init__(
+                self, **{"database": schema, **kwargs, "conn_id": given}, hook_params=hook_params
+            )
 
         members = {"__init__": create, "__module__": module.__name__, "_renamed_arguments": {argument: "conn_id"}}
         return type(module.SQLExecuteQueryOperator)(name, (module.SQLExecuteQueryOperator,), members)
 
     for system in ("Postgres", "MySql", "MsSql", "Sqlite"):
         setattr(module, f"{system}Operator", old(f"{system}Operator", f"{system.lower()}_conn_id"))
-    _aliases(CheckOperator="SQLCheckOperator", ValueCheckOperator="SQLValueCheckOperator", IntervalCheckOperator="SQLIntervalCheckOperator")(module)
+    _aliases(
+        CheckOperator="SQLCheckOperator",
+        ValueCheckOperator="SQLValueCheckOperator",
+        IntervalCheckOperator="SQLIntervalCheckOperator",
+    )(module)
 
 
 def _postgres(module: Any) -> None:
@@ -150,7 +174,9 @@ BY_MODULE: dict[str, Callable[[Any], None]] = {
     "standard.operators.trigger_dagrun": _trigger.adapt,
     "standard.utils.skipmixin": _skipmixin,
     "standard.operators.empty": _aliases(DummyOperator="EmptyOperator"),
-    "standard.operators.datetime": _arguments("BranchDateTimeOperator", use_task_execution_date="use_task_logical_date"),
+    "standard.operators.datetime": _arguments(
+        "BranchDateTimeOperator", use_task_execution_date="use_task_logical_date"
+    ),
     "standard.operators.weekday": _arguments("BranchDayOfWeekOperator", use_task_execution_day="use_task_logical_date"),
     "standard.sensors.weekday": _arguments("DayOfWeekSensor", use_task_execution_day="use_task_logical_date"),
     "standard.sensors.external_task": _arguments("ExternalTaskMarker", execution_date="logical_date"),

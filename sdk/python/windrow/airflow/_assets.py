@@ -26,7 +26,14 @@ class Asset(Rule):
     """A table, a file or anything else that one DAG produces and another one needs. Its URI identifies it."""
 
     def __init__(
-        self, name: str | None = None, uri: Any = None, *, group: str = "asset", extra: Any = None, watchers: Any = None, access_control: Any = None
+        self,
+        name: str | None = None,
+        uri: Any = None,
+        *,
+        group: str = "asset",
+        extra: Any = None,
+        watchers: Any = None,
+        access_control: Any = None,
     ) -> None:
         if watchers:
             _refused.refuse("Windrow cannot run the watchers of an asset", "report changes with `windrow asset emit`")

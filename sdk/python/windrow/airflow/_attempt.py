@@ -130,7 +130,9 @@ def _report_losses(task: Any, call: dict[str, Any]) -> None:
     error = {"type": "worker_lost", "message": "the worker's session ended during the attempt"}
     for number in range(reported.get(attempt.task_id, 0), min(_losses(), task.retries - attempt.retries)):
         reported.set(attempt.task_id, number + 1)
-        killed(task, "up_for_retry")({"id": attempt.task_id, "retries": attempt.retries + number, "kwargs": call, "error": error})
+        killed(task, "up_for_retry")(
+            {"id": attempt.task_id, "retries": attempt.retries + number, "kwargs": call, "error": error}
+        )
         _state.discard()
 
 
@@ -153,7 +155,9 @@ def _check_dates(task: Any, run: Any) -> None:
     """Skips a task that Airflow's run would lack. The tasks after it would never start there."""
     if _is_excluded(task, run):
         if waiting := [other.task_id for other in task.downstream_list if not _is_excluded(other, run)]:
-            raise Fatal(f"the dates of this task exclude the run, but {waiting[0]} waits for it: give both the same start_date and end_date")
+            raise Fatal(
+                f"the dates of this task exclude the run, but {waiting[0]} waits for it: give both the same start_date and end_date"
+            )
         raise Skip("the date of the run is not between the start_date and the end_date of the task")
 
 
@@ -203,7 +207,11 @@ def _prepare(task: Any, ti: Any, context: Any) -> Any:
     item, from_tasks = task.expansion.item(context, ti.map_index) if task.is_mapped else ({}, set())
     own = context["task"] = ti.task = task.unmap(item) if task.is_mapped else copy.copy(task)
     own._is_defined = False
-    context["params"] = {**task.dag.params, **own.params, **{name: context["params"][name] for name in ti.dag_run.conf if name in context["params"]}}
+    context["params"] = {
+        **task.dag.params,
+        **own.params,
+        **{name: context["params"][name] for name in ti.dag_run.conf if name in context["params"]},
+    }
     own.resolve_template_files()
     if type(own).render_template_fields is _template.Templater.render_template_fields:
         own._do_render_template_fields(own, own.template_fields, context, own.get_template_env(), from_tasks)
@@ -251,13 +259,21 @@ def _finish(task: Any, ti: Any, context: Any, result: Any) -> None:
 def _push(task: Any, ti: Any, result: Any) -> None:
     """Makes the return value an XCom."""
     result = result if ti.task.do_xcom_push else None
-    others = [expansion for other in task.dag.tasks if other.task_id in task.downstream_task_ids and (expansion := expansion_of(other))]
+    others = [
+        expansion
+        for other in task.dag.tasks
+        if other.task_id in task.downstream_task_ids and (expansion := expansion_of(other))
+    ]
     lists = (value for expansion in others for value in expansion.references())
-    is_list = any(isinstance(value, XComArg) and value.key == XCOM_RETURN_KEY and task in value.sources() for value in lists)
+    is_list = any(
+        isinstance(value, XComArg) and value.key == XCOM_RETURN_KEY and task in value.sources() for value in lists
+    )
     if ti.dag_run.is_old and not ti.task.multiple_outputs:  # it also counts the items of a list
         is_list = is_list or any(task in expansion.sources() and not expansion.references() for expansion in others)
     if is_list and not expansion_of(task) and not is_mappable(result):
-        raise TypeError(f"another task is expanded over the result, so it must be a list or a dict, not {type(result).__name__}")
+        raise TypeError(
+            f"another task is expanded over the result, so it must be a list or a dict, not {type(result).__name__}"
+        )
     if result is None:
         return
     if ti.task.multiple_outputs and not (isinstance(result, Mapping) and all(isinstance(key, str) for key in result)):
@@ -267,7 +283,10 @@ def _push(task: Any, ti: Any, result: Any) -> None:
 
 def _steps(dag: Any, task_ids: list[str]) -> list[str]:
     tasks = [task for task in map(dag.get_task, task_ids) if not task.is_teardown]
-    return [*(_ids.step(task.task_id) for task in tasks), *(_ids.helper(_ids.step(task.task_id), "items") for task in tasks if has_counter(task))]
+    return [
+        *(_ids.step(task.task_id) for task in tasks),
+        *(_ids.helper(_ids.step(task.task_id), "items") for task in tasks if has_counter(task)),
+    ]
 
 
 def _failed(ti: Any, error: BaseException) -> BaseException:
@@ -280,9 +299,19 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
         outcome = _retry.outcome(task.retry_policy, outcome, context)
     if not isinstance(outcome, Skip):
         context["exception"] = error
-    if ti.logical_date is None and type(outcome).__name__ in ("KeyError", "TypeError", "UndefinedError") and _DATE_NAME.search(str(error)):
-        outcome = AirflowException(f"{error!r}. As in Airflow 3, this run has no logical date. To start one that has: windrow workflow run NAME --date TIME")
-    if _losses() and ti.try_number > ti.max_tries and not isinstance(outcome, (Skip, Cancelled, Fatal, _unavailable.Stop)):
+    if (
+        ti.logical_date is None
+        and type(outcome).__name__ in ("KeyError", "TypeError", "UndefinedError")
+        and _DATE_NAME.search(str(error))
+    ):
+        outcome = AirflowException(
+            f"{error!r}. As in Airflow 3, this run has no logical date. To start one that has: windrow workflow run NAME --date TIME"
+        )
+    if (
+        _losses()
+        and ti.try_number > ti.max_tries
+        and not isinstance(outcome, (Skip, Cancelled, Fatal, _unavailable.Stop))
+    ):
         outcome = Fatal(str(outcome))  # the cluster would try again
     is_last = isinstance(outcome, (Cancelled, Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
@@ -314,10 +343,14 @@ def killed(task: Any, state: str) -> Callable[..., None]:
         error = failed["error"]
         if error["type"] not in _UNSEEN:
             return
-        ti = RuntimeTaskInstance(task, failed["id"], failed.get("retries", task.retries) + 1, failed.get("kwargs") or {})
+        ti = RuntimeTaskInstance(
+            task, failed["id"], failed.get("retries", task.retries) + 1, failed.get("kwargs") or {}
+        )
         ti.pushed.restore()
         context = _running.context = ti.get_template_context()
-        context["exception"] = (AirflowTaskTimeout if error["type"] == "timeout" else AirflowException)(f"{error['type']}: {error['message']}")
+        context["exception"] = (AirflowTaskTimeout if error["type"] == "timeout" else AirflowException)(
+            f"{error['type']}: {error['message']}"
+        )
         with _sqlalchemy.checked(ti.dag_run):
             _end(ti, state)
 

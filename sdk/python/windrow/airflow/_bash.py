@@ -42,7 +42,9 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
     try:
         ended = start(call).get()
     except RunError as e:
-        raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(f"the command was stopped: {e}") from e
+        raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(
+            f"the command was stopped: {e}"
+        ) from e
     _disk.record_script(uses, known, own)
     if output := ended["output"].removesuffix(" ").removesuffix("\n"):
         print(output)
@@ -68,7 +70,9 @@ def _share_uploaded(text: str) -> list[str]:
 
 
 def adapt_hook(module: Any) -> None:
-    def run_command(self: Any, command: list[str], env: Any = None, output_encoding: str = "utf-8", cwd: str | None = None) -> Any:
+    def run_command(
+        self: Any, command: list[str], env: Any = None, output_encoding: str = "utf-8", cwd: str | None = None
+    ) -> Any:
         is_script = os.path.basename(command[0]) in ("bash", "sh") and command[1:2] == ["-c"] and len(command) == 3
         return module.SubprocessResult(*run(command[2] if is_script else shlex.join(command), env, cwd))
 

@@ -47,7 +47,10 @@ class AsyncCallback:
         function = import_string(self.function) if isinstance(self.function, str) else self.function
         if isinstance(function, type):
             return function(**self.kwargs)(context)
-        takes_context = any(name == "context" or one.kind is one.VAR_KEYWORD for name, one in inspect.signature(function).parameters.items())
+        takes_context = any(
+            name == "context" or one.kind is one.VAR_KEYWORD
+            for name, one in inspect.signature(function).parameters.items()
+        )
         return function(**self.kwargs, **({"context": context} if takes_context else {}))
 
 
@@ -76,7 +79,10 @@ def call(functions: Any, context: Any) -> None:
         except Deferral:
             raise
         except BaseException as e:
-            print(f"the callback {getattr(function, '__name__', type(function).__name__)} has failed:\n{_traceback.text(e)}", file=sys.stderr)
+            print(
+                f"the callback {getattr(function, '__name__', type(function).__name__)} has failed:\n{_traceback.text(e)}",
+                file=sys.stderr,
+            )
     _unavailable.failure = failure
 
 
@@ -84,8 +90,14 @@ def after(task: Any, state: str) -> list[Any]:
     """Returns the callbacks for the state in which a try at a task ends, with the mail about it."""
     own = {"success": "success", "skipped": "skipped", "up_for_retry": "retry", "failed": "failure"}[state]
     sends_mail = task.email and getattr(task, f"email_on_{own}", False)
-    also = task.on_success_callback if state == "skipped" and task.dag.version.major == 2 else None  # Airflow 2 calls both
-    return [*listed(getattr(task, f"on_{own}_callback")), *listed(also), *([_mail.report_failure] if sends_mail else [])]
+    also = (
+        task.on_success_callback if state == "skipped" and task.dag.version.major == 2 else None
+    )  # Airflow 2 calls both
+    return [
+        *listed(getattr(task, f"on_{own}_callback")),
+        *listed(also),
+        *([_mail.report_failure] if sends_mail else []),
+    ]
 
 
 def of_dag(dag: Any, functions: Any) -> Callable[..., None]:

@@ -77,8 +77,14 @@ class Workflow:
     def __init__(self, dag: Any) -> None:
         self.dag, self.name = dag, _ids.workflow(dag.dag_id)
         _runs.known[dag.dag_id] = dag
-        dates = "ds is the start of the data interval" if dag.version.major == 2 else "ds is the time at which a run is due, and manual runs need --date for it"
-        _note(f"DAGs follow the rules of Airflow {dag.version.major} ({dates}), because {dag.version.reason}. To choose, set AIRFLOW_VERSION in [tool.windrow.env]")
+        dates = (
+            "ds is the start of the data interval"
+            if dag.version.major == 2
+            else "ds is the time at which a run is due, and manual runs need --date for it"
+        )
+        _note(
+            f"DAGs follow the rules of Airflow {dag.version.major} ({dates}), because {dag.version.reason}. To choose, set AIRFLOW_VERSION in [tool.windrow.env]"
+        )
         for task in dag.tasks:
             for own in [task, *(task.body if isinstance(task, Loop) else ())]:
                 self._register(own, is_step=own is task)
@@ -86,7 +92,11 @@ class Workflow:
             if _timetables.is_computed(dag.timetable):
                 _add(_timetables.task_name(dag), _timetables.next_run(dag))
         self._alerts = _graph.listed(dag.deadline)
-        wanted = {"on_success": dag.on_success_callback, "on_failure": dag.on_failure_callback, "on_deadline": [one.callback for one in self._alerts]}
+        wanted = {
+            "on_success": dag.on_success_callback,
+            "on_failure": dag.on_failure_callback,
+            "on_deadline": [one.callback for one in self._alerts],
+        }
         self._callbacks = {
             field: [{"task": _add(_ids.task(dag.dag_id, _ids.helper("dag", field)), _callbacks.of_dag(dag, functions))}]
             for field, functions in wanted.items()
@@ -144,18 +154,28 @@ class Workflow:
         dag = self.dag
         schedule = {**_timetables.schedule(dag), **({"assets": _assets.rule(dag.assets)} if dag.assets else {})}
         if schedule.keys() & {"cron", "every"} and "catchup" not in schedule:
-            _note("without a start_date, a new or resumed DAG waits for its next tick. Airflow can also run it for the last one")
+            _note(
+                "without a start_date, a new or resumed DAG waits for its next tick. Airflow can also run it for the last one"
+            )
         if "every" in schedule and not dag.catchup:
-            _note("the ticks of a timedelta count from the start_date. With catchup=False, those of your Airflow can be at other times: use a cron expression")
+            _note(
+                "the ticks of a timedelta count from the start_date. With catchup=False, those of your Airflow can be at other times: use a cron expression"
+            )
         is_paused = dag.is_paused_upon_creation
         if is_paused is None and (dag.schedule == "@once" or "misfire" in schedule):
             if is_paused := conf.getboolean("core", "dags_are_paused_at_creation", True):
-                _note("new DAGs with @once or catchup=False start paused, because they would repeat the last run of your Airflow: windrow workflow resume NAME")
+                _note(
+                    "new DAGs with @once or catchup=False start paused, because they would repeat the last run of your Airflow: windrow workflow resume NAME"
+                )
         elif is_paused is None:  # Airflow pauses all new DAGs
-            is_unasked = bool(dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"})
+            is_unasked = bool(
+                dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"}
+            )
             is_paused = conf.getboolean("core", "dags_are_paused_at_creation", is_unasked)
             if is_paused and is_unasked:
-                _note("new DAGs without catchup=False start paused, because they would run for all dates since their start_date: windrow workflow resume NAME")
+                _note(
+                    "new DAGs without catchup=False start paused, because they would run for all dates since their start_date: windrow workflow resume NAME"
+                )
         return {**schedule, "start_paused": True} if schedule and is_paused else schedule
 
 
@@ -165,14 +185,25 @@ def _present(fields: dict[str, Any]) -> dict[str, Any]:
 
 def _has_code(task: Any) -> bool:
     """Reports whether a task needs an attempt. As in Airflow, an empty one does if it has callbacks."""
-    is_empty = type(task).inherits_from_empty_operator is not False and not task.on_execute_callback and not task.on_success_callback
-    return not is_empty or _rules.is_checked(task) or bool(expansion_of(task) or task._pre_execute_hook or task._post_execute_hook)
+    is_empty = (
+        type(task).inherits_from_empty_operator is not False
+        and not task.on_execute_callback
+        and not task.on_success_callback
+    )
+    return (
+        not is_empty
+        or _rules.is_checked(task)
+        or bool(expansion_of(task) or task._pre_execute_hook or task._post_execute_hook)
+    )
 
 
 def _steps(task: Any) -> dict[str, Any]:
     """Returns the step of a task, with its helpers."""
     name, rule = _ids.step(task.task_id), _rules.of_step(task)
-    entry = {"after": [_ids.step(other) for other in sorted(task.upstream_task_ids)], "trigger_rule": None if rule == "all_success" else rule}
+    entry = {
+        "after": [_ids.step(other) for other in sorted(task.upstream_task_ids)],
+        "trigger_rule": None if rule == "all_success" else rule,
+    }
     steps, step = {}, {**_action(task), **_effects(task), "setup": task.is_setup}
     if task.is_teardown:
         entry["trigger_rule"] = None
@@ -200,11 +231,21 @@ def _action(task: Any) -> dict[str, Any]:
         else:
             over = [expansion.length(None)] * expansion.length(None)
         do = {**call, "kwargs": {"index": "${index}", "count": "${item}"}}
-        return {"map": {"over": over, "do": do, **_present({"max_parallel": task.max_active_tis_per_dagrun})}, **options}
+        return {
+            "map": {"over": over, "do": do, **_present({"max_parallel": task.max_active_tis_per_dagrun})},
+            **options,
+        }
     if _callbacks.after(task, "failed"):
         options["link_error"] = [{"task": f".{task_name(task, 'failed')}"}]
     if isinstance(task, Loop):
-        return {"loop": {"do": {**call, "kwargs": {"iteration": "${result}"}}, "until": "result.stop", "max": task.max_iterations}, **options}
+        return {
+            "loop": {
+                "do": {**call, "kwargs": {"iteration": "${result}"}},
+                "until": "result.stop",
+                "max": task.max_iterations,
+            },
+            **options,
+        }
     return {**({"branch": call} if _attempt.is_branch(task) else call), **options}
 
 
@@ -214,6 +255,10 @@ def _effects(task: Any) -> dict[str, Any]:
     return {
         "wait_for_past": task.depends_on_past,
         "wait_for_downstream": task.wait_for_downstream,
-        "outlets": [_assets.asset_name(one) for one in outlets if isinstance(one, _assets.Asset) and not isinstance(one, _assets.AssetAlias)],
+        "outlets": [
+            _assets.asset_name(one)
+            for one in outlets
+            if isinstance(one, _assets.Asset) and not isinstance(one, _assets.AssetAlias)
+        ],
         "inlets": [_assets.asset_name(one) for one in task.inlets if isinstance(one, _assets.Asset)],
     }

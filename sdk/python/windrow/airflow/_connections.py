@@ -36,7 +36,9 @@ class _Hidden:
     def _used(self, *_: Any) -> NoReturn:
         refuse(*self._about)
 
-    __getattr__ = __str__ = __format__ = __bool__ = __eq__ = __hash__ = __len__ = __iter__ = __getitem__ = __add__ = __radd__ = _used
+    __getattr__ = __str__ = __format__ = __bool__ = __eq__ = __hash__ = __len__ = __iter__ = __getitem__ = __add__ = (
+        __radd__
+    ) = _used
 
     def __repr__(self) -> str:
         return "'***'"
@@ -68,14 +70,18 @@ class _Fields:
 
 def _for_users(conn_id: str, stored: dict[str, Any]) -> _Fields:
     hidden, has_login = stored.get("hidden", ()), stored["type"] in TYPES_WITH_LOGIN
-    names = [field.partition(".")[2] for field in hidden if "." in field]  # an import from Airflow turns members into headers
+    names = [
+        field.partition(".")[2] for field in hidden if "." in field
+    ]  # an import from Airflow turns members into headers
     extra = {**stored.get("extra", {}), **{name: _Hidden(conn_id, name) for name in names}}
     has_password = "password" in hidden or "token" in hidden
     password = PLACEHOLDER if has_password and has_login else None
     place = _Fields(stored.get("host"), stored.get("port"), stored.get("schema"))
     if not place.host and "base_url" in stored:
         place = _parsed(stored["base_url"])[1]
-    return _Fields(place.host, place.port, place.schema, stored.get("login"), password, extra, has_password and not has_login)
+    return _Fields(
+        place.host, place.port, place.schema, stored.get("login"), password, extra, has_password and not has_login
+    )
 
 
 def _for_providers(conn_id: str, stored: dict[str, Any]) -> _Fields:
@@ -90,7 +96,11 @@ def _for_providers(conn_id: str, stored: dict[str, Any]) -> _Fields:
     if kind == "aws":
         region = extra.pop("region", None) or extra.get("region_name")
         place = {"endpoint_url": url} if "endpoint_url" in extra else {"service_config": {"s3": {"endpoint_url": url}}}
-        return _Fields(login="windrow", password=PLACEHOLDER, extra={**extra, **place, **({"region_name": region} if region else {})})
+        return _Fields(
+            login="windrow",
+            password=PLACEHOLDER,
+            extra={**extra, **place, **({"region_name": region} if region else {})},
+        )
     if kind not in TYPES_WITH_LOGIN:
         return _for_users(conn_id, stored)
     if kind == "smtp":
@@ -156,7 +166,9 @@ class Connection:
         if stored is None and conn_id == "fs_default":  # Airflow's database is created with it
             return cls(conn_id, "fs", extra={"path": "/"})
         if stored is None:
-            raise AirflowNotFoundException(f"there is no connection {conn_id}: create it with windrow connection put {conn_id} URL")
+            raise AirflowNotFoundException(
+                f"there is no connection {conn_id}: create it with windrow connection put {conn_id} URL"
+            )
         found = cls(conn_id, stored["type"])
         found._views = _for_users(conn_id, stored), _for_providers(conn_id, stored)
         return found
@@ -252,7 +264,9 @@ def _parsed(uri: str) -> tuple[str, _Fields]:
     host = unquote(place.rpartition(":")[0] if parts.port else place)
     query = dict(parse_qsl(parts.query, keep_blank_values=True))
     login, password = (text and unquote(text) for text in (parts.username, parts.password))
-    fields = _Fields(f"{parts.scheme}://{host}" if has_protocol else host, parts.port, unquote(parts.path[1:]), login, password)
+    fields = _Fields(
+        f"{parts.scheme}://{host}" if has_protocol else host, parts.port, unquote(parts.path[1:]), login, password
+    )
     fields.extra = _decoded(query.get("__extra__", query))
     return "postgres" if kind == "postgresql" else kind.replace("-", "_"), fields
 

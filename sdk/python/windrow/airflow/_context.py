@@ -37,8 +37,14 @@ class RuntimeTaskInstance(TaskInstance):
     def __init__(self, task: Any, cluster_id: str, try_number: int, call: dict[str, Any]) -> None:
         run = DagRun.of_task(cluster_id, task.dag.dag_id)
         if run is None:
-            raise AirflowException(f"this task needs a run of its DAG: start one with `windrow workflow run {_ids.workflow(task.dag.dag_id)}`")
-        super().__init__(run, task.task_id, {"task": cluster_id, "state": "started", "attempts": try_number, "index": call.get("index", -1)})
+            raise AirflowException(
+                f"this task needs a run of its DAG: start one with `windrow workflow run {_ids.workflow(task.dag.dag_id)}`"
+            )
+        super().__init__(
+            run,
+            task.task_id,
+            {"task": cluster_id, "state": "started", "attempts": try_number, "index": call.get("index", -1)},
+        )
         self.task, self.call, self.start_date = task, call, _timezone.convert_to_utc(_timezone.utcnow())
         self.pushed = _xcom.Pushed(cluster_id, keeps_tuples=not run.is_old)
         self.skipped: list[str] = []
@@ -52,7 +58,11 @@ class RuntimeTaskInstance(TaskInstance):
         is_own_run = run is None or run is self.dag_run
         if is_own_run and task_id in self.call.get("results", ()):  # the tasks of a loop are no steps
             given = self.call["results"][task_id]
-            return {int(at): value for at, result in given.items() for value in _xcom.select(_xcom.in_result(result), key, True)}
+            return {
+                int(at): value
+                for at, result in given.items()
+                for value in _xcom.select(_xcom.in_result(result), key, True)
+            }
         found = super().xcom_values(task_id, key, run)
         if is_own_run and task_id == self.task_id:
             for value in _xcom.select(self.pushed.values, key, self.task.multiple_outputs):
@@ -71,12 +81,18 @@ class XCom:
     """Reads XComs without a task instance."""
 
     @staticmethod
-    def get_one(*, key: str = XCOM_RETURN_KEY, dag_id: str, task_id: str, run_id: str, map_index: int | None = None) -> Any:
-        return _running.get_current_context()["ti"].xcom_pull(task_id, dag_id, key, map_indexes=map_index, run_id=run_id)
+    def get_one(
+        *, key: str = XCOM_RETURN_KEY, dag_id: str, task_id: str, run_id: str, map_index: int | None = None
+    ) -> Any:
+        return _running.get_current_context()["ti"].xcom_pull(
+            task_id, dag_id, key, map_indexes=map_index, run_id=run_id
+        )
 
     @staticmethod
     def get_value(*, ti_key: Any, key: str) -> Any:
-        return XCom.get_one(key=key, dag_id=ti_key.dag_id, task_id=ti_key.task_id, run_id=ti_key.run_id, map_index=ti_key.map_index)
+        return XCom.get_one(
+            key=key, dag_id=ti_key.dag_id, task_id=ti_key.task_id, run_id=ti_key.run_id, map_index=ti_key.map_index
+        )
 
 
 class Store:
@@ -103,7 +119,9 @@ class Store:
     @staticmethod
     def _check_alone() -> None:
         if State.has_changes:
-            raise Fatal("Airflow's store would also commit the changes of windrow.state: call state.commit() first, or change the state later")
+            raise Fatal(
+                "Airflow's store would also commit the changes of windrow.state: call state.commit() first, or change the state later"
+            )
 
     async def aget(self, key: str, default: Any = None) -> Any:
         return self.get(key, default)
@@ -120,7 +138,11 @@ class _AssetStores:
 def _build(ti: RuntimeTaskInstance) -> dict[str, Any]:
     task, run, day = ti.task, ti.dag_run, ti.logical_date
     triggers = _events.Triggering(_assets.assets_in(task.dag.assets), run.events)
-    params = {**task.dag.params, **task.params, **(run.conf if conf.getboolean("core", "dag_run_conf_overrides_params") else {})}
+    params = {
+        **task.dag.params,
+        **task.params,
+        **(run.conf if conf.getboolean("core", "dag_run_conf_overrides_params") else {}),
+    }
     context = {
         "dag": task.dag, "task": task, "ti": ti, "task_instance": ti, "dag_run": run, "run_id": run.run_id, "params": params,
         "logical_date": day, "data_interval_start": run.data_interval_start, "data_interval_end": run.data_interval_end,
@@ -133,7 +155,11 @@ def _build(ti: RuntimeTaskInstance) -> dict[str, Any]:
         **_history(run), **(_of_airflow_2(run, triggers) if run.is_old else {"partition_key": None, "partition_date": None}),
     }  # fmt: skip
     if day is None:
-        context = {name: value for name, value in context.items() if name not in ("logical_date", *_template.FILTERS) and "data_interval" not in name}
+        context = {
+            name: value
+            for name, value in context.items()
+            if name not in ("logical_date", *_template.FILTERS) and "data_interval" not in name
+        }
     if "loop" in ti.call:
         context["loop"] = types.SimpleNamespace(**_serde.decode(ti.call["loop"]))
     return context
@@ -144,9 +170,20 @@ def _history(run: DagRun) -> dict[str, Any]:
     import lazy_object_proxy
 
     previous = functools.cache(lambda: run.get_previous_dagrun("success"))
-    names = ["data_interval_start", "data_interval_end", "start_date", "end_date", *(["execution_date"] if run.is_old else [])]
-    value: Callable[[Any], Any] = (lambda read: read()) if _project.mentions(run.dag.file, "history") else lazy_object_proxy.Proxy
-    return {f"prev_{name}_success": value(functools.partial(lambda name: getattr(previous(), name, None), name)) for name in names}
+    names = [
+        "data_interval_start",
+        "data_interval_end",
+        "start_date",
+        "end_date",
+        *(["execution_date"] if run.is_old else []),
+    ]
+    value: Callable[[Any], Any] = (
+        (lambda read: read()) if _project.mentions(run.dag.file, "history") else lazy_object_proxy.Proxy
+    )
+    return {
+        f"prev_{name}_success": value(functools.partial(lambda name: getattr(previous(), name, None), name))
+        for name in names
+    }
 
 
 def _of_airflow_2(run: DagRun, triggers: Any) -> dict[str, Any]:
@@ -154,9 +191,16 @@ def _of_airflow_2(run: DagRun, triggers: Any) -> dict[str, Any]:
     day, timetable = run.logical_date, run.dag.timetable
     before = after = day if run.external_trigger else None
     if not run.external_trigger and isinstance(timetable, _timetables.Ticks):
-        has_intervals = isinstance(timetable, (_timetables.CronDataIntervalTimetable, _timetables.DeltaDataIntervalTimetable))
+        has_intervals = isinstance(
+            timetable, (_timetables.CronDataIntervalTimetable, _timetables.DeltaDataIntervalTimetable)
+        )
         before, after = timetable._get_prev(day) if has_intervals else None, timetable._get_next(day)
-    days = {"prev": before, "next": after, "yesterday": day - datetime.timedelta(days=1), "tomorrow": day + datetime.timedelta(days=1)}
+    days = {
+        "prev": before,
+        "next": after,
+        "yesterday": day - datetime.timedelta(days=1),
+        "tomorrow": day + datetime.timedelta(days=1),
+    }
     return {
         "execution_date": day, "prev_execution_date": before, "next_execution_date": after, "conf": conf, "test_mode": False,
         "triggering_dataset_events": {asset.uri: events for asset, events in triggers.items()},
@@ -172,4 +216,8 @@ def context_to_airflow_vars(context: Any, in_env_var_format: bool = False) -> di
         "task_id": ti.task_id, "execution_date" if ti.dag_run.is_old else "logical_date": ti.logical_date and ti.logical_date.isoformat(),
         "try_number": ti.try_number, "dag_run_id": ti.run_id,
     }  # fmt: skip
-    return {f"AIRFLOW_CTX_{name.upper()}" if in_env_var_format else f"airflow.ctx.{name}": str(value) for name, value in found.items() if value}
+    return {
+        f"AIRFLOW_CTX_{name.upper()}" if in_env_var_format else f"airflow.ctx.{name}": str(value)
+        for name, value in found.items()
+        if value
+    }

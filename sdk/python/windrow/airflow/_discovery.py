@@ -25,9 +25,15 @@ def dag_files(folder: str) -> list[str]:
 
 def plugin_files(folder: str) -> list[str]:
     """Returns the paths of the plugins that can have macros or listeners. The other parts of plugins extend Airflow's own processes."""
-    paths = [os.path.join(folder, name) for name in _ignore.files(folder, "glob") if name.endswith(".py")] if os.path.isdir(folder) else []
+    paths = (
+        [os.path.join(folder, name) for name in _ignore.files(folder, "glob") if name.endswith(".py")]
+        if os.path.isdir(folder)
+        else []
+    )
     part = re.compile(rb"\bmacros\b[^=\n]*=|\blisteners *=(?! *\[\])")
-    return [path for path in paths if b"AirflowPlugin" in (text := pathlib.Path(path).read_bytes()) and part.search(text)]
+    return [
+        path for path in paths if b"AirflowPlugin" in (text := pathlib.Path(path).read_bytes()) and part.search(text)
+    ]
 
 
 def _listed(folder: str) -> list[str]:
@@ -53,7 +59,11 @@ def _listed(folder: str) -> list[str]:
 def _can_have_dags(file: str) -> bool:
     if file.endswith(".zip") and zipfile.is_zipfile(file):
         with zipfile.ZipFile(file) as archive:
-            return any(_passes_safe_mode(archive.read(name)) for name in archive.namelist() if name.endswith(".py") and "/" not in name)
+            return any(
+                _passes_safe_mode(archive.read(name))
+                for name in archive.namelist()
+                if name.endswith(".py") and "/" not in name
+            )
     if not file.endswith(".py"):
         return False
     with open(file, "rb") as source:

@@ -30,7 +30,9 @@ from . import _placeholder, _script
 
 _FOLDERS, _BYTES = 1000, 60_000  # that an attempt can change, and in a key
 _BATCH = 150  # entries that fit into a key, even with the longest names
-_EVENTS = frozenset("open sqlite3.connect os.rename os.remove os.listdir os.scandir glob.glob pathlib.Path.glob".split())
+_EVENTS = frozenset(
+    "open sqlite3.connect os.rename os.remove os.listdir os.scandir glob.glob pathlib.Path.glob".split()
+)
 _HELPERS = ("genericpath", "posixpath", "pathlib", "os", "windrow")
 
 _ti: Any = None
@@ -93,14 +95,18 @@ def _is_users(frame: Any) -> bool:
 
 def _observe(event: str, path: Any, *more: Any) -> None:
     global _has_written
-    if isinstance(path, int) or (path := _absolute(path)).startswith(tuple(f"{folder}/" for folder in _shared_files.PRIVATE)):
+    if isinstance(path, int) or (path := _absolute(path)).startswith(
+        tuple(f"{folder}/" for folder in _shared_files.PRIVATE)
+    ):
         return
     if event in ("os.rename", "os.remove") or (event == "open" and more[1] & (os.O_TRUNC | os.O_EXCL)):
         _has_written = True
         _replaced.update([path, *map(_absolute, more[: event == "os.rename"])])
     elif event in ("open", "sqlite3.connect"):
         _has_written |= event != "open" or bool(more[1] & (os.O_WRONLY | os.O_RDWR))
-        if not path.endswith((".py", ".pyc")) and not str(_caller(_HELPERS).f_globals.get("__name__")).startswith("logging"):
+        if not path.endswith((".py", ".pyc")) and not str(_caller(_HELPERS).f_globals.get("__name__")).startswith(
+            "logging"
+        ):
             _check(path)
     elif event.endswith(".glob"):
         _check_matches(path if event == "glob.glob" else os.path.join(path, more[0]))
@@ -123,7 +129,12 @@ def _entries(folder: str) -> Any:
 
 def _with_older(folder: str, entries: dict[str, Any]) -> dict[str, Any]:
     pages = (_load(f"{_key(folder)[:240]}:{number}") for number in range(entries.get("", 0), 0, -1))
-    return {name: entry for page in reversed([entries, *itertools.takewhile(bool, pages)]) for name, entry in page.items() if name}
+    return {
+        name: entry
+        for page in reversed([entries, *itertools.takewhile(bool, pages)])
+        for name, entry in page.items()
+        if name
+    }
 
 
 def _load(key: str) -> Any:
@@ -190,7 +201,11 @@ def check_folders_of_dag() -> None:
 def own_changes(script: str, uses: list[_script.Use]) -> dict[str, str | None]:
     """Returns what the attempt has changed of the files that a script names."""
     changes = _shared_files.changes() if _has_written else {}
-    return {path: version for path, version in changes.items() if path in script or any(use.appends and fnmatch.fnmatch(path, use.pattern) for use in uses)}
+    return {
+        path: version
+        for path, version in changes.items()
+        if path in script or any(use.appends and fnmatch.fnmatch(path, use.pattern) for use in uses)
+    }
 
 
 def record_script(uses: list[_script.Use], known: int, own: dict[str, str | None]) -> None:
@@ -212,7 +227,9 @@ def record(has_failed: bool) -> None:
     if _has_written:
         changes = _shared_files.changes()
         if not has_failed:
-            _placeholder.check_files(path for path, version in changes.items() if version not in (None, _shared_files.FOLDER))
+            _placeholder.check_files(
+                path for path, version in changes.items() if version not in (None, _shared_files.FOLDER)
+            )
         _record(changes, has_failed)
 
 
@@ -223,7 +240,9 @@ def _record(changes: dict[str, str | None], has_failed: bool) -> None:
     for path, version in sorted(changes.items()):
         folders.setdefault(os.path.dirname(path), {})[path] = version
     if len(folders) > _FOLDERS:
-        _stop(f"the task has changed more than {_FOLDERS} folders, so Windrow cannot check whether other runs miss their files")
+        _stop(
+            f"the task has changed more than {_FOLDERS} folders, so Windrow cannot check whether other runs miss their files"
+        )
     names = (urllib.parse.quote(os.fsencode(folder), safe="") for folder in folders)
     folders[_index()] = {name: _shared_files.FOLDER for name in names if name not in _entries(_index())}
     for folder, paths in folders.items():
@@ -242,7 +261,11 @@ def _update(folder: str, changes: dict[str, str | None], has_failed: bool) -> No
         is_unseen = run == _ti.dag_run.id and task != _ti.id and (path, last) not in _shared_files.received
         if is_unseen and path in _read and version != _shared_files.FOLDER and not has_failed:
             _refuse(path, "a task beside this one")
-        changed[os.path.basename(path)] = [_ti.dag_run.id, None if has_failed or "loop" in _ti.call else _ti.id, version]
+        changed[os.path.basename(path)] = [
+            _ti.dag_run.id,
+            None if has_failed or "loop" in _ti.call else _ti.id,
+            version,
+        ]
     _store(folder, entries, changed)
     if not has_users_changes:  # otherwise, all take effect with the result
         state.commit()
@@ -253,4 +276,9 @@ def _refuse(path: str, writer: str) -> NoReturn:
 
 
 def _stop(problem: str) -> NoReturn:
-    _unavailable.stop(Fatal(f"{problem}. If your tasks do not need such changes, set WINDROW_SEPARATE_FILES = true in [tool.windrow.env]", type="shared_files"))
+    _unavailable.stop(
+        Fatal(
+            f"{problem}. If your tasks do not need such changes, set WINDROW_SEPARATE_FILES = true in [tool.windrow.env]",
+            type="shared_files",
+        )
+    )

@@ -18,7 +18,9 @@ from ._runs import DagRun
 class Metadata:
     """What a task yields to describe the change of an asset."""
 
-    def __init__(self, asset: Any = None, extra: dict[str, Any] | None = None, alias: Any = None, *, target: Any = None) -> None:
+    def __init__(
+        self, asset: Any = None, extra: dict[str, Any] | None = None, alias: Any = None, *, target: Any = None
+    ) -> None:
         self.asset, self.extra = asset or target, extra or {}
         self.alias = AssetAlias(alias) if isinstance(alias, str) else alias
 
@@ -127,7 +129,9 @@ class Outlets:
     def check_unused(self) -> None:
         """Refuses descriptions of changes that the step reports itself, without them."""
         if any(outlet.extra or outlet.added for outlet in self._found.values()):
-            raise Fatal("the upload has not seen that tasks describe their outlets: write outlet_events in a file of the project")
+            raise Fatal(
+                "the upload has not seen that tasks describe their outlets: write outlet_events in a file of the project"
+            )
 
 
 class create_executable_runner:

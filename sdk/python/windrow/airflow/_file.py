@@ -52,7 +52,9 @@ def install() -> None:
 
 def _is_users(module: Any) -> bool:
     names = vars(module) if type(module) is types.ModuleType else {}
-    place = names.get("__file__") or next(iter(getattr(names.get("__path__"), "_path", ())), "")  # of a package without __init__.py
+    place = names.get("__file__") or next(
+        iter(getattr(names.get("__path__"), "_path", ())), ""
+    )  # of a package without __init__.py
     return bool(place) and _traceback.package(f"{place}/") is None
 
 
@@ -89,7 +91,9 @@ def isolated(content: Content) -> Iterator[None]:
     try:
         yield
     finally:
-        content.modules = {name: sys.modules.pop(name) for name in sys.modules.keys() - modules if _is_users(sys.modules[name])}
+        content.modules = {
+            name: sys.modules.pop(name) for name in sys.modules.keys() - modules if _is_users(sys.modules[name])
+        }
         content.path, content.directory = list(sys.path), os.getcwd()
         content.environment = dict(os.environ.items() - environment.items())
         sys.path[:] = [*path, *(entry for entry in content.path if entry not in path and "site-packages" in str(entry))]
@@ -101,7 +105,16 @@ def isolated(content: Content) -> Iterator[None]:
 
 def forget() -> None:
     """Forgets what the last file has defined."""
-    for found in (_graph.dags, _graph.current, _refused.faults, _task.tasks, _task.clashes, _workflow.workflows, _schedule.schedules, _created):
+    for found in (
+        _graph.dags,
+        _graph.current,
+        _refused.faults,
+        _task.tasks,
+        _task.clashes,
+        _workflow.workflows,
+        _schedule.schedules,
+        _created,
+    ):
         found.clear()
 
 
@@ -111,7 +124,9 @@ def execute(file: str) -> types.ModuleType:
     if os.path.dirname(file).endswith(".zip"):
         sys.path.insert(0, os.path.dirname(file))
     name = f"unusual_prefix_{hashlib.sha1(file.encode()).hexdigest()}_{os.path.basename(file).removesuffix('.py').replace('.', '_')}"
-    spec = importlib.util.spec_from_file_location(name, file, loader=_Loader(name, file), submodule_search_locations=None)
+    spec = importlib.util.spec_from_file_location(
+        name, file, loader=_Loader(name, file), submodule_search_locations=None
+    )
     assert spec and spec.loader
     sys.modules[name] = module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)

@@ -63,7 +63,10 @@ class Folder:
 
     def require_all(self) -> None:
         """Raises the import errors, if there are any."""
-        texts = [f"{e['file']}:{e['line']}: {e['message']}\n{e['trace']}".replace(":0: ", ": ", 1).strip() for e in self._errors]
+        texts = [
+            f"{e['file']}:{e['line']}: {e['message']}\n{e['trace']}".replace(":0: ", ": ", 1).strip()
+            for e in self._errors
+        ]
         if texts:
             raise _settings.SettingsError("\n".join(texts))
 
@@ -73,7 +76,9 @@ class Folder:
             with self._reads.of_file() as reads, _file.isolated(_file.Content()):
                 _file.execute(file)
             if reads.keys() - {_reads.FILES}:
-                raise DefinitionError(f"a plugin is imported only once, but {_causes(reads)}: move that into its functions")
+                raise DefinitionError(
+                    f"a plugin is imported only once, but {_causes(reads)}: move that into its functions"
+                )
         except BaseException as e:
             self._fail(file, e)
 
@@ -94,7 +99,9 @@ class Folder:
         if reads:
             self._changing[file] = reads
         for name, form in forms.items():
-            self._workflows[name] = _Definition(form, file, _line(file, content.dag_of(name)), _digest(form, reads) if reads else "")
+            self._workflows[name] = _Definition(
+                form, file, _line(file, content.dag_of(name)), _digest(form, reads) if reads else ""
+            )
         for form in content.schedules:
             self._schedules.setdefault(form["name"], _Definition(form, file))
 
@@ -103,7 +110,11 @@ class Folder:
         for name, dag in _file.find_dags(_file.execute(file), self._files).items():
             if (other := self._workflows.get(_ids.workflow(name))) and other.file != file:
                 dag.drop()
-                self._fail(file, DefinitionError(f"another DAG has the id {name}, in {_name(other.file)}: rename one of them"), dag)
+                self._fail(
+                    file,
+                    DefinitionError(f"another DAG has the id {name}, in {_name(other.file)}: rename one of them"),
+                    dag,
+                )
         _file.finish(content)
 
     def _is_new(self, name: str, task: _task.Task[Any, Any]) -> bool:
@@ -119,7 +130,9 @@ class Folder:
             try:
                 form = json.loads(_json.encode(workflow.describe()))
                 if name in self._workflows and self._workflows[name].form != form:
-                    raise DefinitionError(f"another workflow has the name {name}, in {_name(self._workflows[name].file)}: rename one of them")
+                    raise DefinitionError(
+                        f"another workflow has the name {name}, in {_name(self._workflows[name].file)}: rename one of them"
+                    )
             except Exception as e:
                 self._fail(file, e, content.dag_of(name))
             else:
@@ -146,19 +159,25 @@ class Folder:
     def _fail(self, file: str, error: BaseException, dag: Any = None) -> None:
         """Adds an import error of a file, or of one of its DAGs."""
         entry = {"file": _name(file), **_explain(file, error)}
-        self._errors.append({**entry, "workflow": _ids.workflow(dag.dag_id), "line": _line(file, dag)} if dag else entry)
+        self._errors.append(
+            {**entry, "workflow": _ids.workflow(dag.dag_id), "line": _line(file, dag)} if dag else entry
+        )
 
     def _register(self) -> None:
         """Makes the content of all files that of the module."""
         _file.forget()
         _task.tasks.update((name, self._contents[file].tasks[name]) for name, file in self._owners.items())
-        _workflow.workflows.update((name, self._contents[found.file].workflows[name]) for name, found in self._workflows.items())
+        _workflow.workflows.update(
+            (name, self._contents[found.file].workflows[name]) for name, found in self._workflows.items()
+        )
         _schedule.schedules.extend(found.form for found in self._schedules.values())
 
     def manifest(self) -> dict[str, Any]:
         """Returns the manifest, with importReport of the package runtime/upload."""
         if not _task.tasks and not self._workflows and not self._errors:
-            raise DefinitionError("no file has a DAG with tasks. Airflow finds those in a with block, and those in global variables")
+            raise DefinitionError(
+                "no file has a DAG with tasks. Airflow finds those in a with block, and those in global variables"
+            )
         with _file.isolated(_file.Content()):
             for content in self._contents.values():
                 sys.modules.update(content.modules)  # warnings follow the names in them
@@ -177,7 +196,10 @@ class Folder:
                 "errors": self._errors,
                 "variables": sorted(self._reads.variables),
                 "connections": sorted(self._reads.connections),
-                "sources": {name: {"file": _name(found.file), "line": found.line, "digest": found.digest} for name, found in definitions.items()},
+                "sources": {
+                    name: {"file": _name(found.file), "line": found.line, "digest": found.digest}
+                    for name, found in definitions.items()
+                },
             },
         }
 
@@ -185,13 +207,20 @@ class Folder:
         """Returns what to know about the whole folder."""
         notes = _warnings.limited(list(dict.fromkeys(_compile.notes)), 25)
         tasks = [task for content in self._contents.values() for dag in content.dags.values() for task in dag.tasks]
-        named = {value for task in tasks for key, value in vars(task).items() if key.endswith("conn_id") and type(value) is str and "{" not in value}
+        named = {
+            value
+            for task in tasks
+            for key, value in vars(task).items()
+            if key.endswith("conn_id") and type(value) is str and "{" not in value
+        }
         for kind, names, advice in [
             ("connections", named | self._reads.connections, "windrow connection import"),
             ("variables", self._reads.variables, "windrow variable import"),
         ]:
             if missing := sorted(names - self._settings.get(kind, {}).keys()):
-                notes.append(f"the DAGs name {kind} that do not exist. Create them, for example with `{advice}`: {', '.join(missing)}")
+                notes.append(
+                    f"the DAGs name {kind} that do not exist. Create them, for example with `{advice}`: {', '.join(missing)}"
+                )
         return [note.encode()[:400].decode(errors="ignore") + " …" * (len(note.encode()) > 400) for note in notes]
 
     def run(self, envelope: bytes) -> int:
@@ -202,9 +231,14 @@ class Folder:
 
         The image of the module can be older or newer than the upload. So only the stored workflows say what the upload has found.
         """
-        stored = {w["name"]: _Definition({}, _traceback.root + w["file"], 0, w["digest"]) for w in self._settings.get("workflows", ())}
+        stored = {
+            w["name"]: _Definition({}, _traceback.root + w["file"], 0, w["digest"])
+            for w in self._settings.get("workflows", ())
+        }
         checked = stored or {name: found for name, found in self._workflows.items() if found.digest}
-        workflow = max((known for known in checked if name.startswith((f"{known}.", f"_{known}."))), key=len, default="")
+        workflow = max(
+            (known for known in checked if name.startswith((f"{known}.", f"_{known}."))), key=len, default=""
+        )
         file = self._owners.get(name) or (checked[workflow].file if workflow else "")
         if not file:
             return None
@@ -228,7 +262,10 @@ class Folder:
         is_alert = any(call["task"] == f".{task}" for call in form.get("on_failure", ()))
         if not is_alert and digest not in (_digest(form, {}), _digest(form, {_reads.CLOCK: ""})):
             causes = _causes(self._changing.get(file, {})) or f"{_name(file)} reads something that has changed"
-            raise Fatal(f"the steps, options or schedule of DAG {workflow} have changed since the upload: push it again. {causes}", type="dag_changed")
+            raise Fatal(
+                f"the steps, options or schedule of DAG {workflow} have changed since the upload: push it again. {causes}",
+                type="dag_changed",
+            )
 
 
 def _name(file: str) -> str:
@@ -268,7 +305,9 @@ def _essence(form: dict[str, Any], reads: dict[str, str]) -> dict[str, Any]:
 
     Attempts take the defaults of parameters from the file. A start date from the clock counts from the upload.
     """
-    found: dict[str, Any] = json.loads(_json.encode({name: value for name, value in form.items() if name not in ("description", "tags", "params")}))
+    found: dict[str, Any] = json.loads(
+        _json.encode({name: value for name, value in form.items() if name not in ("description", "tags", "params")})
+    )
     if _reads.CLOCK in reads:
         found.get("schedule", {}).pop("start", None)
     for step in found.get("tasks", {}).values():

@@ -90,7 +90,9 @@ def connect(before: Any, after: Any) -> None:
             one.after.append(two)
             connect(_across(one.before, after), two)
         else:
-            if isinstance(two, TaskGroup) and two.dag.version.major > 2:  # in Airflow 2, an empty group connects nothing
+            if (
+                isinstance(two, TaskGroup) and two.dag.version.major > 2
+            ):  # in Airflow 2, an empty group connects nothing
                 two.before.append(one)
             for task, other in itertools.product(one.leaves or _before_empty(one), two.roots):
                 _connect_tasks(task, other)
@@ -98,9 +100,15 @@ def connect(before: Any, after: Any) -> None:
 
 def _across(known: list[Any], added: Any) -> list[Any]:
     """Returns the first side of a label. If the label leaves a group, Airflow puts the whole group in the place of its task."""
-    groups = [part.parent_group if isinstance(part, TaskGroup) else part.roots[0].task_group for part in (*known, *listed(added))]
+    groups = [
+        part.parent_group if isinstance(part, TaskGroup) else part.roots[0].task_group
+        for part in (*known, *listed(added))
+    ]
     is_inside = len(set(groups)) == 1
-    return [part if is_inside or isinstance(part, TaskGroup) or not (group and group.group_id) else group for part, group in zip(known, groups)]
+    return [
+        part if is_inside or isinstance(part, TaskGroup) or not (group and group.group_id) else group
+        for part, group in zip(known, groups)
+    ]
 
 
 def _before_empty(group: Any) -> list[Any]:
@@ -111,7 +119,9 @@ def _before_empty(group: Any) -> list[Any]:
 def _connect_tasks(task: Any, other: Any) -> None:
     dag = task.get_dag() or other.get_dag()
     if dag is None or (other.get_dag() or dag) is not dag:
-        raise DefinitionError(f"{task.task_id} and {other.task_id} are not in the same DAG: create them in `with DAG(…):`, or pass dag=")
+        raise DefinitionError(
+            f"{task.task_id} and {other.task_id} are not in the same DAG: create them in `with DAG(…):`, or pass dag="
+        )
     task.dag = other.dag = dag
     other.upstream_task_ids.add(task.task_id)
     task.downstream_task_ids.add(other.task_id)
@@ -164,7 +174,10 @@ class TaskGroup(Dependencies):
     ) -> None:
         self.dag: DAG = dag or (parent_group.dag if parent_group else None) or the_dag(f"group {group_id}")
         self.parent_group = parent_group or (self.dag.open_groups[-1] if group_id is not None else None)
-        self.default_args: dict[str, Any] = {**(self.parent_group.default_args if self.parent_group else {}), **(default_args or {})}
+        self.default_args: dict[str, Any] = {
+            **(self.parent_group.default_args if self.parent_group else {}),
+            **(default_args or {}),
+        }
         self.prefix_group_id, self.tooltip, self.group_id = prefix_group_id, tooltip, group_id
         self.children: dict[str, Any] = {}  # tasks and groups
         self.before: list[Any] = []  # what it depends on
@@ -224,7 +237,9 @@ def free_id(name: str, taken: Any) -> str:
     """Returns an id that is not taken, such as ``load__1`` for the second call of a function."""
     base, _, number = name.rpartition("__")
     base = base if base and number.isdigit() else name
-    numbers = (int(end) for start, _, end in (other.rpartition("__") for other in taken) if start == base and end.isdigit())
+    numbers = (
+        int(end) for start, _, end in (other.rpartition("__") for other in taken) if start == base and end.isdigit()
+    )
     return f"{base}__{max(numbers, default=0) + 1}" if name in taken else name
 
 
@@ -273,19 +288,31 @@ class DAG(LoggingMixin):
         self.fileloc = os.path.abspath(self.file)
         self.version = _project.version(self.file)
         if self.version.major > 2 and (schedule_interval is not NOTSET or timetable is not None):
-            self.version = _project.Version(2, "some DAGs have schedule_interval or timetable, which Airflow 3 has removed")
+            self.version = _project.Version(
+                2, "some DAGs have schedule_interval or timetable, which Airflow 3 has removed"
+            )
         _pendulum.adapt()
         self.default_args = dict(default_args or {})
         self.params = ParamsDict({**(params or {}), **self.default_args.pop("params", {})})
-        start, end = (as_time(given or self.default_args.get(name)) for name, given in (("start_date", start_date), ("end_date", end_date)))
+        start, end = (
+            as_time(given or self.default_args.get(name))
+            for name, given in (("start_date", start_date), ("end_date", end_date))
+        )
         self.timezone = start.tzinfo if start else _timezone.default_zone()
         self.start_date, self.end_date = _timezone.convert_to_utc(start), _timezone.convert_to_utc(end)
-        self._set_schedule(next((given for given in (schedule, schedule_interval) if given is not NOTSET), timetable or NOTSET))
+        self._set_schedule(
+            next((given for given in (schedule, schedule_interval) if given is not NOTSET), timetable or NOTSET)
+        )
         self.is_catchup_set = catchup is not None
-        self.catchup = conf.getboolean("scheduler", "catchup_by_default", self.version.major == 2) if catchup is None else catchup
+        self.catchup = (
+            conf.getboolean("scheduler", "catchup_by_default", self.version.major == 2) if catchup is None else catchup
+        )
         self.template_searchpath, self.template_undefined = listed(template_searchpath), template_undefined
         self.user_defined_macros, self.user_defined_filters = user_defined_macros, user_defined_filters
-        self.jinja_environment_kwargs, self.render_template_as_native_obj = jinja_environment_kwargs, render_template_as_native_obj
+        self.jinja_environment_kwargs, self.render_template_as_native_obj = (
+            jinja_environment_kwargs,
+            render_template_as_native_obj,
+        )
         self.max_active_tasks = max_active_tasks or concurrency
         self.max_active_runs = max_active_runs or conf.getint("core", "max_active_runs_per_dag")
         self.max_consecutive_failed_dag_runs, self.fail_fast = max_consecutive_failed_dag_runs, fail_fast or fail_stop
@@ -325,10 +352,14 @@ class DAG(LoggingMixin):
             self.timetable = kind(when, timezone=self.timezone)
         elif isinstance(when, datetime.timedelta) or type(when).__name__ == "relativedelta":
             by_interval = conf.getboolean("scheduler", "create_delta_data_intervals", is_old)
-            self.timetable = (_timetables.DeltaDataIntervalTimetable if by_interval else _timetables.DeltaTriggerTimetable)(when)
+            self.timetable = (
+                _timetables.DeltaDataIntervalTimetable if by_interval else _timetables.DeltaTriggerTimetable
+            )(when)
         elif not isinstance(when, _timetables.Timetable):
             name = when if isinstance(when, str) else type(when).__name__
-            _refused.refuse(f"Windrow cannot run the schedule {name}", "use a cron expression, a timedelta, a timetable or assets")
+            _refused.refuse(
+                f"Windrow cannot run the schedule {name}", "use a cron expression, a timedelta, a timetable or assets"
+            )
             self.timetable = _timetables.NullTimetable()
 
     def __repr__(self) -> str:

@@ -41,7 +41,9 @@ class AirflowPlugin:
         if cls.macros:
             _macros.of_plugins[cls.name] = types.SimpleNamespace(**{macro.__name__: macro for macro in cls.macros})
         if getattr(cls, "listeners", None):
-            raise DefinitionError("Windrow calls no listeners: use callbacks or webhooks, and remove them from the plugin")
+            raise DefinitionError(
+                "Windrow calls no listeners: use callbacks or webhooks, and remove them from the plugin"
+            )
 
 
 class BaseOperatorLink:
@@ -87,7 +89,9 @@ def determine_kwargs(func: Any, args: Any, kwargs: Mapping[str, Any]) -> Mapping
     parameters = inspect.signature(func).parameters
     for parameter in list(parameters.values())[: len(args)]:
         if parameter.name in kwargs and parameter.kind not in (parameter.KEYWORD_ONLY, parameter.VAR_KEYWORD):
-            raise ValueError(f"{parameter.name} is a name of the context, so it cannot be passed by position: rename the parameter")
+            raise ValueError(
+                f"{parameter.name} is a name of the context, so it cannot be passed by position: rename the parameter"
+            )
     if any(parameter.kind is parameter.VAR_KEYWORD for parameter in parameters.values()):
         return kwargs
     return {name: kwargs[name] for name in parameters if name in kwargs}
@@ -128,7 +132,9 @@ def is_arg_set(value: Any) -> bool:
 
 def days_ago(n: int, hour: int = 0, minute: int = 0, second: int = 0, microsecond: int = 0) -> datetime.datetime:
     """Returns a time of the day in UTC, some days ago."""
-    return _timezone.utcnow().replace(hour=hour, minute=minute, second=second, microsecond=microsecond) - datetime.timedelta(days=n)
+    return _timezone.utcnow().replace(
+        hour=hour, minute=minute, second=second, microsecond=microsecond
+    ) - datetime.timedelta(days=n)
 
 
 def import_string(dotted_path: str) -> Any:
@@ -160,7 +166,9 @@ def exactly_one(*args: Any) -> bool:
 
 def merge_dicts(dict1: dict[Any, Any], dict2: dict[Any, Any]) -> dict[Any, Any]:
     """Returns the items of both, also in inner dicts. Those of the second one take precedence."""
-    inner = {key: merge_dicts(dict1[key], value) for key, value in dict2.items() if key in dict1 and isinstance(value, dict)}
+    inner = {
+        key: merge_dicts(dict1[key], value) for key, value in dict2.items() if key in dict1 and isinstance(value, dict)
+    }
     return {**dict1, **dict2, **inner}
 
 

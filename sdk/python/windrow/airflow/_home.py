@@ -34,6 +34,14 @@ def enter(home: str, folder: str) -> None:
     os.environ["AIRFLOW_HOME"] = home
     os.environ.setdefault("AIRFLOW__CORE__DAGS_FOLDER", folder)
     plugins = os.environ.setdefault("AIRFLOW__CORE__PLUGINS_FOLDER", plugins)
-    for path in (*os.environ.get("PYTHONPATH", "").split(":"), folder, config, plugins, home, f"{folder}/src", f"{home}/src"):
+    for path in (
+        *os.environ.get("PYTHONPATH", "").split(":"),
+        folder,
+        config,
+        plugins,
+        home,
+        f"{folder}/src",
+        f"{home}/src",
+    ):
         if os.path.isdir(path) and (path := os.path.abspath(path)) not in sys.path:
             sys.path.append(path)

@@ -29,7 +29,9 @@ class _Rule(NamedTuple):
         if not pattern.strip("/") or (pattern.endswith("/") and not is_folder):
             return False
         names = path.removeprefix(self.folder).split("/")
-        return _starts_with(names if "/" in pattern.rstrip("/") else names[-1:], pattern.strip("/").split("/"), is_folder)
+        return _starts_with(
+            names if "/" in pattern.rstrip("/") else names[-1:], pattern.strip("/").split("/"), is_folder
+        )
 
 
 def _starts_with(names: list[str], patterns: list[str], is_folder: bool) -> bool:

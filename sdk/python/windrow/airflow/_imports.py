@@ -61,9 +61,15 @@ class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
     is_used = False
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: Any = None) -> Any:
-        if name in ("sqlalchemy", "psycopg2") and self.is_used and (found := importlib.machinery.PathFinder.find_spec(name, path)):
+        if (
+            name in ("sqlalchemy", "psycopg2")
+            and self.is_used
+            and (found := importlib.machinery.PathFinder.find_spec(name, path))
+        ):
             return _adapted(found)
-        if name != "airflow" and not (name.startswith("airflow.") and getattr(sys.modules.get("airflow"), "__loader__", None) is self):
+        if name != "airflow" and not (
+            name.startswith("airflow.") and getattr(sys.modules.get("airflow"), "__loader__", None) is self
+        ):
             return None
         installed = importlib.machinery.PathFinder.find_spec(name, path)
         is_real = installed is not None and installed.origin is not None

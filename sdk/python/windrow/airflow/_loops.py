@@ -30,7 +30,9 @@ class Loop(BaseOperator):
         self._inside = {task.task_id: set(task.upstream_task_ids) for task in self.body}
         for task in self.body:
             if hasattr(task, "skip_all_except") or task.trigger_rule != "all_success":
-                raise DefinitionError(f"{task._line}: {task.task_id} cannot be in a loop: it is a branch, or has a trigger rule")
+                raise DefinitionError(
+                    f"{task._line}: {task.task_id} cannot be in a loop: it is a branch, or has a trigger rule"
+                )
             for other in task.upstream_list:  # what the group needs of other tasks, the loop needs
                 if other.task_id not in self._inside:
                     other.downstream_task_ids.remove(task.task_id)
@@ -48,13 +50,20 @@ class Loop(BaseOperator):
         ti.call["results"] = results
         while len(results) < len(self.body):
             left = self._inside.keys() - results.keys()
-            runs = {task.task_id: self._start(task, given, context) for task in self.body if task.task_id in left and not self._inside[task.task_id] & left}
+            runs = {
+                task.task_id: self._start(task, given, context)
+                for task in self.body
+                if task.task_id in left and not self._inside[task.task_id] & left
+            }
             results |= {name: {at: run.get() for at, run in items.items()} for name, items in runs.items()}
         found = [task.output.resolve(context) for task in self.ends]
         value = found[0] if len(found) == 1 else found
         decided = given["index"] == self.max_iterations
         if self.until:
-            known = {**context, "loop": types.SimpleNamespace(**given, result=value, max_iterations=self.max_iterations)}
+            known = {
+                **context,
+                "loop": types.SimpleNamespace(**given, result=value, max_iterations=self.max_iterations),
+            }
             decided = self.until(**determine_kwargs(self.until, (), known))
         decision = decided if isinstance(decided, LoopDecision) else LoopDecision(bool(decided))
         print(f"iteration {given['index']}: {decision.reason or ('stop' if decision.stop else 'continue')}")

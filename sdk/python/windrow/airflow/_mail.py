@@ -35,7 +35,13 @@ def build_mime_message(
 
     to, cc, bcc = map(get_email_address_list, (to, cc, bcc))
     message = MIMEMultipart(mime_subtype)
-    headers = {"Subject": subject, "From": mail_from, "To": ", ".join(to), "CC": ", ".join(cc), "Date": formatdate(localtime=True)}
+    headers = {
+        "Subject": subject,
+        "From": mail_from,
+        "To": ", ".join(to),
+        "CC": ", ".join(cc),
+        "Date": formatdate(localtime=True),
+    }
     for name, value in {**headers, **(custom_headers or {})}.items():
         if value:
             message[name] = value
@@ -43,7 +49,10 @@ def build_mime_message(
     for path in files or ():
         with open(path, "rb") as file:
             part = MIMEApplication(file.read(), Name=os.path.basename(path))
-        part["Content-Disposition"], part["Content-ID"] = f'attachment; filename="{os.path.basename(path)}"', f"<{os.path.basename(path)}>"
+        part["Content-Disposition"], part["Content-ID"] = (
+            f'attachment; filename="{os.path.basename(path)}"',
+            f"<{os.path.basename(path)}>",
+        )
         message.attach(part)
     return message, [*to, *cc, *bcc]
 
@@ -67,7 +76,9 @@ def send_email(
     name = conn_id or conf.get("email", "email_conn_id")
     configured = conf.get("email", "from_email", None) or conf.get("smtp", "smtp_mail_from", None)
     sender = configured or Connection.get(name).extra_dejson.get("from_email") or "airflow@example.com"
-    message, recipients = build_mime_message(sender, to, subject, html_content, files, cc, bcc, mime_subtype, mime_charset, custom_headers)
+    message, recipients = build_mime_message(
+        sender, to, subject, html_content, files, cc, bcc, mime_subtype, mime_charset, custom_headers
+    )
     if not dryrun:
         with smtplib.SMTP(name) as server:
             server.sendmail(sender, recipients, message.as_string())

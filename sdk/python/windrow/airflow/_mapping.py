@@ -33,7 +33,9 @@ class Expansion(Reference):
     def __init__(self, lists: dict[str, Any]) -> None:
         for name, value in lists.items():
             if not isinstance(value, Reference) and not is_mappable(value):
-                raise DefinitionError(f"expand needs a list, a dict or the result of a task for {name}, not {type(value).__name__}")
+                raise DefinitionError(
+                    f"expand needs a list, a dict or the result of a task for {name}, not {type(value).__name__}"
+                )
         self._lists = lists
 
     def sources(self) -> list[Any]:
@@ -82,14 +84,23 @@ class ListOfDicts(Expansion):
 
     def names(self) -> set[str]:
         dicts = self._lists["kwargs"]
-        return {name for item in dicts if isinstance(item, Mapping) for name in item} if isinstance(dicts, Sequence) else set()
+        return (
+            {name for item in dicts if isinstance(item, Mapping) for name in item}
+            if isinstance(dicts, Sequence)
+            else set()
+        )
 
     def item(self, context: Any, index: int) -> tuple[dict[str, Any], set[int]]:
         found, from_tasks = super().item(context, index)
         if not isinstance(found["kwargs"], Mapping):
             raise Fatal(f"expand_kwargs needs a list of dicts, but item {index} is {type(found['kwargs']).__name__}")
-        given = {name: value.resolve(context) if isinstance(value, Reference) else value for name, value in found["kwargs"].items()}
-        return given, {id(given[name]) for name, value in found["kwargs"].items() if from_tasks or isinstance(value, Reference)}
+        given = {
+            name: value.resolve(context) if isinstance(value, Reference) else value
+            for name, value in found["kwargs"].items()
+        }
+        return given, {
+            id(given[name]) for name, value in found["kwargs"].items() if from_tasks or isinstance(value, Reference)
+        }
 
 
 class MappedArgument(Reference):

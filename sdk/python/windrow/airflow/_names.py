@@ -122,8 +122,16 @@ _WHOLE_MODULES = {
     "airflow.macros": _macros, "airflow.sdk.execution_time.macros": _macros, "airflow.sdk.timezone": _timezone, "airflow.utils.timezone": _timezone,
 }  # fmt: skip
 
-_IN_PROVIDERS = {"BaseBranchOperator": "operators.branch", "BranchMixIn": "operators.branch", "SkipMixin": "utils.skipmixin"}
-_FOLDERS = {"AIRFLOW_HOME": "AIRFLOW_HOME", "DAGS_FOLDER": "AIRFLOW__CORE__DAGS_FOLDER", "PLUGINS_FOLDER": "AIRFLOW__CORE__PLUGINS_FOLDER"}
+_IN_PROVIDERS = {
+    "BaseBranchOperator": "operators.branch",
+    "BranchMixIn": "operators.branch",
+    "SkipMixin": "utils.skipmixin",
+}
+_FOLDERS = {
+    "AIRFLOW_HOME": "AIRFLOW_HOME",
+    "DAGS_FOLDER": "AIRFLOW__CORE__DAGS_FOLDER",
+    "PLUGINS_FOLDER": "AIRFLOW__CORE__PLUGINS_FOLDER",
+}
 
 
 def find(module: str, name: str) -> Any:

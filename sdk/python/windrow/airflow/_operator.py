@@ -75,7 +75,11 @@ def _with_defaults(constructor: Any) -> Any:
     @functools.wraps(constructor)
     def create(*args: Any, **kwargs: Any) -> None:
         given = default_args()
-        missing = {name: given[name] for name in names()[len(args) :] if name in given and name not in kwargs} if given else {}
+        missing = (
+            {name: given[name] for name in names()[len(args) :] if name in given and name not in kwargs}
+            if given
+            else {}
+        )
         constructor(*args, **kwargs, **missing)
 
     return create
@@ -159,22 +163,47 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
     ) -> None:
         super().__init__()
         _refused.check_arguments("BaseOperator", others, type(self).__name__)
-        vars(self).update({"priority_weight": 1, "task_display_name": task_id, "map_index_template": None, "run_as_user": None, **others})
+        vars(self).update(
+            {
+                "priority_weight": 1,
+                "task_display_name": task_id,
+                "map_index_template": None,
+                "run_as_user": None,
+                **others,
+            }
+        )
         self.owner, self.doc, self.doc_md = owner or conf.get("operators", "default_owner"), doc, doc_md
         self.email, self.email_on_retry, self.email_on_failure = email, email_on_retry, email_on_failure
         self.retries = conf.getint("core", "default_task_retries") if retries is None else int(retries)
-        self.retry_delay = _span(conf.getint("core", "default_task_retry_delay") if retry_delay is None else retry_delay)
-        self.retry_exponential_backoff, self.max_retry_delay, self.retry_policy = retry_exponential_backoff, _span(max_retry_delay), retry_policy
+        self.retry_delay = _span(
+            conf.getint("core", "default_task_retry_delay") if retry_delay is None else retry_delay
+        )
+        self.retry_exponential_backoff, self.max_retry_delay, self.retry_policy = (
+            retry_exponential_backoff,
+            _span(max_retry_delay),
+            retry_policy,
+        )
         self.execution_timeout = _span(execution_timeout)
         self.trigger_rule = TriggerRule.__members__.get(str(trigger_rule).upper()) or TriggerRule(trigger_rule)
         self.depends_on_past, self.wait_for_downstream = depends_on_past or wait_for_downstream, wait_for_downstream
-        self.pool, self.pool_slots, self.queue = pool or "default_pool", pool_slots, queue or conf.get("operators", "default_queue")
+        self.pool, self.pool_slots, self.queue = (
+            pool or "default_pool",
+            pool_slots,
+            queue or conf.get("operators", "default_queue"),
+        )
         self.inlets, self.outlets = listed(inlets), listed(outlets)
         self.do_xcom_push, self.multiple_outputs = do_xcom_push, multiple_outputs
-        self.max_active_tis_per_dagrun, self.max_active_tis_per_dag = max_active_tis_per_dagrun, max_active_tis_per_dag or task_concurrency
+        self.max_active_tis_per_dagrun, self.max_active_tis_per_dag = (
+            max_active_tis_per_dagrun,
+            max_active_tis_per_dag or task_concurrency,
+        )
         self.on_execute_callback, self.on_success_callback = listed(on_execute_callback), listed(on_success_callback)
         self.on_failure_callback, self.on_retry_callback = listed(on_failure_callback), listed(on_retry_callback)
-        self.on_skipped_callback, self._pre_execute_hook, self._post_execute_hook = listed(on_skipped_callback), pre_execute, post_execute
+        self.on_skipped_callback, self._pre_execute_hook, self._post_execute_hook = (
+            listed(on_skipped_callback),
+            pre_execute,
+            post_execute,
+        )
         self.render_template_as_native_obj = render_template_as_native_obj
         self.executor_config, self._memory = executor_config or {}, _kubernetes.memory(executor_config)
         self.is_setup = self.is_teardown = self.on_failure_fail_dagrun = False
@@ -187,13 +216,24 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         self._join(dag, task_group)
         self._own_params = {**(params or {}), **((_defaults and _defaults[-1].get("params")) or {})}
         self.params = ParamsDict({**(self._dag.params if self._dag else {}), **self._own_params})
-        self.start_date, self.end_date = self._date(start_date, "start_date", max), self._date(end_date, "end_date", min)
+        self.start_date, self.end_date = (
+            self._date(start_date, "start_date", max),
+            self._date(end_date, "end_date", min),
+        )
 
     def _join(self, dag: DAG | None, group: TaskGroup | None) -> None:
         """Adds the task to its DAG and its group. The operator of an item takes the place of its map."""
         self.task_group: Any = None
         if _unmapped:
-            for name in ("task_id", "_dag", "task_group", "upstream_task_ids", "downstream_task_ids", "is_setup", "is_teardown"):
+            for name in (
+                "task_id",
+                "_dag",
+                "task_group",
+                "upstream_task_ids",
+                "downstream_task_ids",
+                "is_setup",
+                "is_teardown",
+            ):
                 setattr(self, name, getattr(_unmapped[-1], name))
             return
         dag, self.task_group = _place(dag, group)
@@ -202,7 +242,10 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
             dag.add_task(self)
 
     def _date(self, given: Any, name: str, narrower: Any) -> Any:
-        return narrower(filter(None, (_timezone.convert_to_utc(_graph.as_time(given)), getattr(self._dag, name, None))), default=None)
+        return narrower(
+            filter(None, (_timezone.convert_to_utc(_graph.as_time(given)), getattr(self._dag, name, None))),
+            default=None,
+        )
 
     def _depend_on(self, value: Any) -> None:
         """Makes the task run after those whose results a value contains."""
@@ -263,7 +306,9 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         waiting = set(self.get_direct_relative_ids(upstream))
         while waiting:
             found |= waiting
-            waiting = {other for name in waiting for other in self._dag.get_task(name).get_direct_relative_ids(upstream)} - found
+            waiting = {
+                other for name in waiting for other in self._dag.get_task(name).get_direct_relative_ids(upstream)
+            } - found
         return found
 
     def get_flat_relatives(self, upstream: bool = False) -> list[Any]:
@@ -299,7 +344,9 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
     def on_kill(self) -> None:
         """Runs when the task has exceeded its ``execution_timeout``. Operators can override it."""
 
-    def defer(self, *, trigger: Any, method_name: str, kwargs: dict[str, Any] | None = None, timeout: Any = None) -> NoReturn:
+    def defer(
+        self, *, trigger: Any, method_name: str, kwargs: dict[str, Any] | None = None, timeout: Any = None
+    ) -> NoReturn:
         """Waits for a trigger without a worker slot, and continues in another method."""
         raise TaskDeferred(trigger=trigger, method_name=method_name, kwargs=kwargs, timeout=timeout)
 
@@ -322,7 +369,11 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         return self
 
     def as_teardown(self, *, setups: Any = None, on_failure_fail_dagrun: bool = False) -> BaseOperator:
-        self.is_teardown, self.on_failure_fail_dagrun, self.trigger_rule = True, on_failure_fail_dagrun, TriggerRule.ALL_DONE_SETUP_SUCCESS
+        self.is_teardown, self.on_failure_fail_dagrun, self.trigger_rule = (
+            True,
+            on_failure_fail_dagrun,
+            TriggerRule.ALL_DONE_SETUP_SUCCESS,
+        )
         _graph.connect([setup.as_setup() for setup in listed(setups)], self)
         return self
 
@@ -378,9 +429,16 @@ class MappedOperator(BaseOperator):
 
     is_mapped = True
 
-    def __init__(self, operator_class: Any, partial_kwargs: dict[str, Any], expansion: Any, is_function: bool, **common: Any) -> None:
+    def __init__(
+        self, operator_class: Any, partial_kwargs: dict[str, Any], expansion: Any, is_function: bool, **common: Any
+    ) -> None:
         super().__init__(**common)
-        self.operator_class, self.partial_kwargs, self.expansion, self._is_function = operator_class, partial_kwargs, expansion, is_function
+        self.operator_class, self.partial_kwargs, self.expansion, self._is_function = (
+            operator_class,
+            partial_kwargs,
+            expansion,
+            is_function,
+        )
         self._default_args = default_args()
         self._depend_on([expansion, {name: value for name, value in partial_kwargs.items() if name not in _PLACE}])
         if self.get_closest_mapped_task_group():
@@ -420,12 +478,21 @@ def mapped(kind: Any, partial: dict[str, Any], expansion: Any, is_function: bool
 
     ``is_function`` says that the items are arguments of a function with ``@task``, not of the operator.
     """
-    named = {name for base in kind.__mro__ if base is not object for name in inspect.signature(base.__init__).parameters}
+    named = {
+        name for base in kind.__mro__ if base is not object for name in inspect.signature(base.__init__).parameters
+    }
     given = partial.keys() | (set() if is_function else expansion.names())
     _refused.check_arguments("BaseOperator", given - named - kind._renamed_arguments.keys(), partial["task_id"])
     if is_function:
-        check_call(partial["task_id"], partial["python_callable"], (), {**partial["op_kwargs"], **dict.fromkeys(expansion.names())})
-    return MappedOperator(kind, partial, expansion, is_function, **{name: value for name, value in partial.items() if name in _COMMON})
+        check_call(
+            partial["task_id"],
+            partial["python_callable"],
+            (),
+            {**partial["op_kwargs"], **dict.fromkeys(expansion.names())},
+        )
+    return MappedOperator(
+        kind, partial, expansion, is_function, **{name: value for name, value in partial.items() if name in _COMMON}
+    )
 
 
 def check_call(task_id: str, function: Any, args: Any, kwargs: dict[str, Any]) -> None:
@@ -460,7 +527,9 @@ class XComArg(Dependencies, _template.Reference):
         return XComArg(self.operator, key)
 
     def __iter__(self) -> Iterator[Any]:
-        raise DefinitionError("the result of a task is known only during the run: use expand to run a task for each item")
+        raise DefinitionError(
+            "the result of a task is known only during the run: use expand to run a task for each item"
+        )
 
     def __str__(self) -> str:
         """Returns a template with the value, for texts."""
@@ -484,7 +553,9 @@ class XComArg(Dependencies, _template.Reference):
             return list(found.values()) if found or not ti.dag_run.is_old else None
         index = ti.map_index if expansion_of(source) else -1
         if index not in found and self.key != XCOM_RETURN_KEY and not source.multiple_outputs:
-            raise OTHERS["XComNotFound"](f"{source.task_id} has no XCom {self.key}: push it, or set multiple_outputs=True")
+            raise OTHERS["XComNotFound"](
+                f"{source.task_id} has no XCom {self.key}: push it, or set multiple_outputs=True"
+            )
         return found.get(index)
 
     def map(self, f: Callable[[Any], Any]) -> XComArg:

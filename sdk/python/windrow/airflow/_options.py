@@ -25,7 +25,11 @@ def task_name(task: Any, purpose: str = "") -> str:
 def of_call(task: Any) -> dict[str, Any]:
     """Returns the options of the calls that run a task."""
     limit = task.execution_timeout
-    options: dict[str, Any] = {"timeout": span(limit + _CLEAN_UP if limit else "max"), "soft_timeout": span(limit or None), "memory": task._memory}
+    options: dict[str, Any] = {
+        "timeout": span(limit + _CLEAN_UP if limit else "max"),
+        "soft_timeout": span(limit or None),
+        "memory": task._memory,
+    }
     if task.queue != "default":
         options["queue"] = task.queue
     if task.max_active_tis_per_dag:

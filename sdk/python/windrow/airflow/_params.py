@@ -12,7 +12,9 @@ from ._template import Reference
 class Param:
     """A parameter with a JSON Schema."""
 
-    def __init__(self, default: Any = NOTSET, description: str | None = None, source: Any = None, **schema: Any) -> None:
+    def __init__(
+        self, default: Any = NOTSET, description: str | None = None, source: Any = None, **schema: Any
+    ) -> None:
         self.value, self.description = default, description
         self.schema = schema.pop("schema") if "schema" in schema else schema
 

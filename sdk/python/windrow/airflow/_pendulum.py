@@ -22,7 +22,9 @@ def adapt() -> None:
 
     def day_of_week(self: Any) -> Any:
         if not sys._getframe(1).f_globals.get("__name__", "").startswith(("pendulum", "airflow.providers.")):
-            raise Fatal("day_of_week counts from Monday today, and from Sunday in the project's version of Airflow: use isoweekday()")
+            raise Fatal(
+                "day_of_week counts from Monday today, and from Sunday in the project's version of Airflow: use isoweekday()"
+            )
         return number.fget(self)
 
     setattr(pendulum.DateTime, "__str__", pendulum.DateTime.isoformat)  # noqa: B010

@@ -43,7 +43,10 @@ class ProvidersManager:
 
     @property
     def dialects(self) -> dict[str, Any]:
-        return {name: _Dialect(name, entry["dialect-class-name"]) for name, entry in _declared("dialects", "dialect-type").items()}
+        return {
+            name: _Dialect(name, entry["dialect-class-name"])
+            for name, entry in _declared("dialects", "dialect-type").items()
+        }
 
     @property
     def taskflow_decorators(self) -> dict[str, str]:

@@ -33,7 +33,11 @@ def _with(checked: type, factory: Any) -> Any:
     """Returns a class like ``factory`` whose calls of the compiled class pass through ``checked``."""
     if factory in (None, checked.__base__):
         return checked
-    return type(factory.__name__, (factory, checked), {}) if isinstance(factory, type) and not issubclass(factory, checked) else factory
+    return (
+        type(factory.__name__, (factory, checked), {})
+        if isinstance(factory, type) and not issubclass(factory, checked)
+        else factory
+    )
 
 
 def _checked(cursor: Any, query: Any, values: Any) -> Any:
@@ -67,4 +71,6 @@ def adapt(psycopg2: Any) -> None:
             return super().cursor(name, _with(cursor, cursor_factory or self.cursor_factory), *args, **kwargs)
 
     connect = psycopg2._connect
-    psycopg2._connect = lambda dsn, connection_factory=None, **options: connect(dsn, _with(connection, connection_factory), **options)
+    psycopg2._connect = lambda dsn, connection_factory=None, **options: connect(
+        dsn, _with(connection, connection_factory), **options
+    )

@@ -111,10 +111,16 @@ class Reads:
         elif kind in (types.BuiltinFunctionType, types.MethodDescriptorType) and (what := _source(function)):
             return self._note(what)
         elif _traceback.package(code.co_filename) is None:
-            owner = function if issubclass(kind, (type, types.FunctionType, types.MethodType, types.BuiltinFunctionType)) else kind
+            owner = (
+                function
+                if issubclass(kind, (type, types.FunctionType, types.MethodType, types.BuiltinFunctionType))
+                else kind
+            )
             module = sys.modules.get(getattr(owner, "__module__", None) or getattr(function, "__module__", None) or "")
             package = _traceback.package(getattr(module, "__file__", None) or "")
-            return self._note(f"calls {package}") if package and package.removesuffix(".pyc") not in _IN_PYTHON else None
+            return (
+                self._note(f"calls {package}") if package and package.removesuffix(".pyc") not in _IN_PYTHON else None
+            )
         return sys.monitoring.DISABLE  # type: ignore[attr-defined, unused-ignore]
 
 

@@ -33,7 +33,10 @@ def refuse(what: str, advice: str = "", place: str = "") -> None:
 def check_arguments(kind: str, others: Iterable[str], name: str = "") -> None:
     """Refuses the further arguments of a class, unless they have no effect. ``name`` is that of a subclass."""
     if unknown := set(others).difference(WITHOUT_EFFECT[kind].split()):
-        refuse(f"Windrow has no argument {', '.join(sorted(unknown))} of {name or kind}", "correct its name, or do without it")
+        refuse(
+            f"Windrow has no argument {', '.join(sorted(unknown))} of {name or kind}",
+            "correct its name, or do without it",
+        )
 
 
 def unsupported(name: str, advice: str) -> Any:

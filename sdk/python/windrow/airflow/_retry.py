@@ -130,4 +130,6 @@ def outcome(policy: RetryPolicy, error: BaseException, context: Any) -> BaseExce
 def _allows_another(decision: RetryDecision, progress: Any) -> bool:
     """Reports whether a task can run again without using a retry."""
     limit, bound = decision.max_reschedules, decision.reschedule_timeout
-    return (limit is None or progress.reschedules < limit) and (bound is None or time.time() - progress.started < bound.total_seconds())
+    return (limit is None or progress.reschedules < limit) and (
+        bound is None or time.time() - progress.started < bound.total_seconds()
+    )

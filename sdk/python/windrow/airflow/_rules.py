@@ -26,12 +26,20 @@ def is_checked(task: Any) -> bool:
 
 def check_supported(task: Any) -> None:
     """Refuses the rules and branches for each item on which the versions of Airflow disagree."""
-    if task.dag.version.major == 2 and task.trigger_rule.startswith("one_") and any(shares_items(task, other) for other in task.upstream_list):
-        raise DefinitionError(f"Airflow 2 applies the trigger rule {task.trigger_rule} of {task.task_id} to all items of its group: use another rule")
+    if (
+        task.dag.version.major == 2
+        and task.trigger_rule.startswith("one_")
+        and any(shares_items(task, other) for other in task.upstream_list)
+    ):
+        raise DefinitionError(
+            f"Airflow 2 applies the trigger rule {task.trigger_rule} of {task.task_id} to all items of its group: use another rule"
+        )
     if not task.downstream_task_ids or not hasattr(task.operator_class if task.is_mapped else task, "skip_all_except"):
         return
     if task.is_mapped:
-        raise DefinitionError(f"the branch {task.task_id} cannot be expanded: put it into a @task_group with the tasks after it, and expand that")
+        raise DefinitionError(
+            f"the branch {task.task_id} cannot be expanded: put it into a @task_group with the tasks after it, and expand that"
+        )
     if expansion_of(task) and _project.release()[:2] in ((3, 2), (3, 3)):
         raise DefinitionError(
             f"Airflow 3.2 and 3.3 also run the tasks that the branch {task.task_id} of a mapped group has not chosen."
@@ -41,18 +49,25 @@ def check_supported(task: Any) -> None:
 
 def of_step(task: Any) -> str:
     """Returns the trigger rule for the engine."""
-    if is_checked(task) and (task.trigger_rule not in _ON_WHOLE_MAPS or any(shares_items(task, other) for other in task.upstream_list)):
+    if is_checked(task) and (
+        task.trigger_rule not in _ON_WHOLE_MAPS or any(shares_items(task, other) for other in task.upstream_list)
+    ):
         return "all_done"
     return str(task.trigger_rule)
 
 
 def check(task: Any, ti: Any) -> None:
     """Raises an exception unless the trigger rule and the branches of its group let a task or an item run."""
-    is_direct = ti.dag_run.is_old or (3, 0) <= _project.release() < (3, 4)  # only later versions ask branches further upstream
+    is_direct = ti.dag_run.is_old or (3, 0) <= _project.release() < (
+        3,
+        4,
+    )  # only later versions ask branches further upstream
     for other in task.upstream_list if is_direct else task.get_flat_relatives(upstream=True):
         if hasattr(other, "skip_all_except") and shares_items(task, other):
             choice = ti.xcom_values(other.task_id, "skipmixin_key").get(ti.map_index, {})
-            is_left_out = other.task_id in task.upstream_task_ids and task.task_id not in choice.get("followed", [task.task_id])
+            is_left_out = other.task_id in task.upstream_task_ids and task.task_id not in choice.get(
+                "followed", [task.task_id]
+            )
             if is_left_out or task.task_id in choice.get("skipped", ()):
                 raise Skip(f"{other.task_id} has not chosen this task")
     states: collections.Counter[str] = collections.Counter()
@@ -61,7 +76,9 @@ def check(task: Any, ti: Any) -> None:
         if shares_items(task, other):
             found = [item for item in found if item.map_index in (ti.map_index, -1)]
         states.update(str(item.state) for item in found)
-    outcome = _outcome(str(task.trigger_rule), states["success"], states["failed"], states["upstream_failed"], states["skipped"])
+    outcome = _outcome(
+        str(task.trigger_rule), states["success"], states["failed"], states["upstream_failed"], states["skipped"]
+    )
     if outcome:
         raise outcome(f"the trigger rule {task.trigger_rule} is not met by the upstream tasks: {dict(states)}")
 

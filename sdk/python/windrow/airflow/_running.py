@@ -19,4 +19,6 @@ def get_current_context() -> Any:
 def is_provided(task: Any) -> bool:
     """Reports whether a task is the running one, and has only the code of a provider."""
     methods = (getattr(type(task), name, None) for name in ("execute", "poke"))
-    return task is context["task"] and all(method.__module__.startswith(("airflow.providers.", "windrow.")) for method in methods if method)
+    return task is context["task"] and all(
+        method.__module__.startswith(("airflow.providers.", "windrow.")) for method in methods if method
+    )

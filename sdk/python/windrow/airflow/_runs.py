@@ -23,7 +23,14 @@ known: dict[str, Any] = {}
 RUN_ID = "airflow_run_id"
 """The label of a run whose id a task has chosen."""
 
-_STATES = {"received": "queued", "started": "running", "retry": "up_for_retry", "failure": "failed", "revoked": "failed", "pending": None}
+_STATES = {
+    "received": "queued",
+    "started": "running",
+    "retry": "up_for_retry",
+    "failure": "failed",
+    "revoked": "failed",
+    "pending": None,
+}
 _TYPES = {"child": "manual", "asset": "asset_triggered"}
 _INSTANT = datetime.timedelta(microseconds=1)
 
@@ -50,7 +57,9 @@ class DagRun:
         self.is_old = (self.dag or _running.context["dag"]).version.major == 2
         self.state = DagRunState("failed" if stored["state"] == "cancelled" else stored["state"])
         self.note, self.events = stored.get("note"), stored.get("events") or []
-        self.queued_at, self.start_date, self.end_date = (_time(stored.get(name)) for name in ("created_at", "started_at", "finished_at"))
+        self.queued_at, self.start_date, self.end_date = (
+            _time(stored.get(name)) for name in ("created_at", "started_at", "finished_at")
+        )
         self.tick = _time(stored.get("logical_date")) or self.queued_at
         origin = self._origin(stored)
         kind = _TYPES.get(origin["type"], origin["type"])
@@ -65,7 +74,11 @@ class DagRun:
         made = self.generate_run_id(self.run_type, self.logical_date if self.is_old else self.run_after)
         self.run_id = stored.get("labels", {}).get(RUN_ID) or made
         params = stored.get("params") or {}
-        given = stored.get("given", ()) if origin is stored or params != origin.get("params", {}) else origin.get("given", ())
+        given = (
+            stored.get("given", ())
+            if origin is stored or params != origin.get("params", {})
+            else origin.get("given", ())
+        )
         self.conf = params if stored["type"] == "child" else {name: params[name] for name in given if name in params}
 
     @staticmethod
@@ -80,12 +93,20 @@ class DagRun:
 
     def _interval(self, stored: dict[str, Any], is_scheduled: bool) -> tuple[Any, Any]:
         start, end = (_time(stored.get(name)) or self.tick for name in ("data_interval_start", "data_interval_end"))
-        if self.is_old and (sources := [run for event in self.events if (run := self.of_task(event.get("task_id"))) and run.logical_date]):
+        if self.is_old and (
+            sources := [
+                run for event in self.events if (run := self.of_task(event.get("task_id"))) and run.logical_date
+            ]
+        ):
             return min(run.data_interval_start for run in sources), max(run.data_interval_end for run in sources)
         if stored.get("own_interval") or self.events:
             return start, end
         if self.dag is None:
-            return (start, end) if conf.getboolean("scheduler", "create_cron_data_intervals", self.is_old) else (self.tick, self.tick)
+            return (
+                (start, end)
+                if conf.getboolean("scheduler", "create_cron_data_intervals", self.is_old)
+                else (self.tick, self.tick)
+            )
         if is_scheduled:
             return _timetables.interval(self.dag, self.tick)
         start, end = map(_timezone.convert_to_utc, self.dag.timetable.infer_manual_data_interval(run_after=self.tick))
@@ -109,7 +130,9 @@ class DagRun:
         """Yields the newest run for each date: upwards from ``first``, or downwards from ``last``."""
         while True:
             query = {"from": first, "to": last, "oldest_first": first is not None, "state": state, "limit": 10}
-            page = [cls(dag_id, stored) for stored in json.loads(ask(_host.RUNS, workflow=_ids.workflow(dag_id), **query))]
+            page = [
+                cls(dag_id, stored) for stored in json.loads(ask(_host.RUNS, workflow=_ids.workflow(dag_id), **query))
+            ]
             yield from page
             if not page:
                 return
@@ -127,7 +150,9 @@ class DagRun:
         return max(found, key=lambda run: run.queued_at, default=None)
 
     @classmethod
-    def find(cls, dag_id: Any, run_id: Any = None, execution_date: Any = None, state: Any = None, *, logical_date: Any = None) -> list[DagRun]:
+    def find(
+        cls, dag_id: Any, run_id: Any = None, execution_date: Any = None, state: Any = None, *, logical_date: Any = None
+    ) -> list[DagRun]:
         """Returns runs of DAGs by their ids, logical dates or state, oldest first."""
         dates, ids, found = listed(execution_date or logical_date), set(listed(run_id)), []
         for name in listed(dag_id):
@@ -143,8 +168,14 @@ class DagRun:
         """Yields the runs with earlier logical dates, by descending tick."""
         if self.logical_date is None:
             return iter(())
-        last = self.tick + (self.data_interval_end - self.data_interval_start)  # a run can be due after a later one that a person has started
-        return (run for run in self.by_tick(self.dag_id, last=last, state=state) if run.logical_date and run.date < self.date)
+        last = self.tick + (
+            self.data_interval_end - self.data_interval_start
+        )  # a run can be due after a later one that a person has started
+        return (
+            run
+            for run in self.by_tick(self.dag_id, last=last, state=state)
+            if run.logical_date and run.date < self.date
+        )
 
     def get_previous_dagrun(self, state: Any = None) -> Any:
         return next(self.earlier(state), None)
@@ -176,7 +207,11 @@ class DagRun:
                 found += self.instances(task_id)
             elif task_id:
                 found.append(TaskInstance(self, task_id, step))
-        return [ti for ti in found if state is None or ti.state in listed(list(state) if isinstance(state, frozenset) else state)]
+        return [
+            ti
+            for ti in found
+            if state is None or ti.state in listed(list(state) if isinstance(state, frozenset) else state)
+        ]
 
     def get_task_instance(self, task_id: str, *, map_index: int = -1) -> Any:
         return next((ti for ti in self.instances(task_id) if ti.map_index == map_index), None)
@@ -190,8 +225,15 @@ class TaskInstance(LoggingMixin):
     def __init__(self, dag_run: DagRun, task_id: str, step: dict[str, Any]) -> None:
         self.dag_run, self.dag_id, self.run_id, self.task_id = dag_run, dag_run.dag_id, dag_run.run_id, task_id
         self.logical_date = self.execution_date = dag_run.logical_date
-        self.id, self.map_index, self.try_number, self._step = step["task"], step.get("index", -1), step.get("attempts", 0), step
-        state = "upstream_failed" if step.get("error") == "upstream_failed" else _STATES.get(step["state"], step["state"])
+        self.id, self.map_index, self.try_number, self._step = (
+            step["task"],
+            step.get("index", -1),
+            step.get("attempts", 0),
+            step,
+        )
+        state = (
+            "upstream_failed" if step.get("error") == "upstream_failed" else _STATES.get(step["state"], step["state"])
+        )
         self.state = state and TaskInstanceState(state)
         self.start_date, self.end_date = _time(step.get("started_at")), _time(step.get("finished_at"))
         self.task: Any = dag_run.dag.task_dict.get(task_id) if dag_run.dag else None
@@ -269,22 +311,38 @@ class TaskInstance(LoggingMixin):
             run = next(iter(DagRun.find(dag_id or self.dag_id, run_id or self.run_id)), None)
         runs = self._runs(run, dag_id or self.dag_id, include_prior_dates)
         pull = self._pull_as_2 if self.dag_run.is_old else self._pull_as_3
-        return pull(task_ids if task_ids is None or isinstance(task_ids, str) else list(task_ids), key, runs, map_indexes, default)
+        return pull(
+            task_ids if task_ids is None or isinstance(task_ids, str) else list(task_ids),
+            key,
+            runs,
+            map_indexes,
+            default,
+        )
 
     def _runs(self, run: DagRun | None, dag_id: str, with_earlier: bool) -> Iterator[DagRun]:
         if run:
             yield run
         if with_earlier:
-            yield from run.earlier() if run else (other for other in DagRun.by_tick(dag_id) if other.date <= self.dag_run.date)
+            yield from (
+                run.earlier() if run else (other for other in DagRun.by_tick(dag_id) if other.date <= self.dag_run.date)
+            )
 
     def _pull_as_2(self, task_ids: Any, key: str | None, runs: Iterator[DagRun], indexes: Any, default: Any) -> Any:
         def values(task_id: str, run: DagRun) -> dict[int, Any]:
             found = self.xcom_values(task_id, key, run)
-            return found if indexes is None else {at: found[at] for at in ([indexes] if isinstance(indexes, int) else indexes) if at in found}
+            return (
+                found
+                if indexes is None
+                else {at: found[at] for at in ([indexes] if isinstance(indexes, int) else indexes) if at in found}
+            )
 
         if isinstance(task_ids, list) or not isinstance(indexes, (int, type(None))):
-            return [value for run in runs for task_id in dict.fromkeys(_newest_first(run) if task_ids is None else listed(task_ids))
-                    for value in values(task_id, run).values()]
+            return [
+                value
+                for run in runs
+                for task_id in dict.fromkeys(_newest_first(run) if task_ids is None else listed(task_ids))
+                for value in values(task_id, run).values()
+            ]
         for run in runs:
             for task_id in listed(task_ids) or _newest_first(run):
                 if found := values(task_id, run):
@@ -312,23 +370,42 @@ class TaskInstance(LoggingMixin):
 
     @staticmethod
     def get_task_states(
-        dag_id: str, map_index: Any = None, task_ids: Any = None, task_group_id: Any = None, logical_dates: Any = None, run_ids: Any = None
+        dag_id: str,
+        map_index: Any = None,
+        task_ids: Any = None,
+        task_group_id: Any = None,
+        logical_dates: Any = None,
+        run_ids: Any = None,
     ) -> dict[str, dict[str, Any]]:
         """Returns the states of tasks by the id of their run. The index of an item follows the id of its task."""
         states: dict[str, dict[str, Any]] = {}
         for run in DagRun.find(dag_id, run_ids, logical_dates):
-            found = [ti for task_id in task_ids for ti in run.instances(task_id)] if task_ids else run.get_task_instances()
+            found = (
+                [ti for task_id in task_ids for ti in run.instances(task_id)] if task_ids else run.get_task_instances()
+            )
             group = run.dag and run.dag.task_group_dict.get(task_group_id)
             inside = {task.task_id for task in group or ()}
             for ti in found:
-                is_inside = not task_group_id or ti.task_id in inside or (not run.dag and ti.task_id.startswith(f"{task_group_id}."))
+                is_inside = (
+                    not task_group_id
+                    or ti.task_id in inside
+                    or (not run.dag and ti.task_id.startswith(f"{task_group_id}."))
+                )
                 if is_inside and map_index in (None, ti.map_index):
-                    states.setdefault(run.run_id, {})[ti.task_id if ti.map_index < 0 else f"{ti.task_id}_{ti.map_index}"] = ti.state
+                    states.setdefault(run.run_id, {})[
+                        ti.task_id if ti.map_index < 0 else f"{ti.task_id}_{ti.map_index}"
+                    ] = ti.state
         return states
 
     @staticmethod
     def get_ti_count(
-        dag_id: str, map_index: Any = None, task_ids: Any = None, task_group_id: Any = None, logical_dates: Any = None, run_ids: Any = None, states: Any = None
+        dag_id: str,
+        map_index: Any = None,
+        task_ids: Any = None,
+        task_group_id: Any = None,
+        logical_dates: Any = None,
+        run_ids: Any = None,
+        states: Any = None,
     ) -> int:
         found = TaskInstance.get_task_states(dag_id, map_index, task_ids, task_group_id, logical_dates, run_ids)
         return sum(not states or state in states for run in found.values() for state in run.values())
@@ -337,4 +414,8 @@ class TaskInstance(LoggingMixin):
 def _newest_first(run: DagRun) -> list[str]:
     """Returns the ids of the tasks that have started, from the last one that has ended to the first."""
     started = [ti for ti in run.get_task_instances() if ti.start_date or ti.state in ("running", "queued")]
-    return list(dict.fromkeys(ti.task_id for ti in sorted(started, key=lambda ti: ti.end_date or _timezone.utcnow(), reverse=True)))
+    return list(
+        dict.fromkeys(
+            ti.task_id for ti in sorted(started, key=lambda ti: ti.end_date or _timezone.utcnow(), reverse=True)
+        )
+    )

@@ -21,7 +21,9 @@ _FURTHER_CODE = re.compile(
     r"(?:(?:\S*/)?(?:ba)?sh(?![\w.-]| +-\w*c )|(?:source|\.) +[\w./$~]|(?:eval|xargs) |(?!(?:/usr)?/bin/)(?:\.*|\$\{[#\w]+\})/\w|[\w./-]+\.sh\b)",
     re.MULTILINE,
 )
-_NO_PATH = re.compile(r"\$(?!\{)|\$\{(?:#temporary\d+|\d+|NF|PWD)\}")  # new files, the folder of the start, and parts of awk and sed
+_NO_PATH = re.compile(
+    r"\$(?!\{)|\$\{(?:#temporary\d+|\d+|NF|PWD)\}"
+)  # new files, the folder of the start, and parts of awk and sed
 
 
 class Use(NamedTuple):
@@ -42,7 +44,11 @@ def can_read_anything(script: str, env: dict[str, str]) -> bool:
         for name in names[way.endswith(("grep", "sed", "awk", "jq")) :]:  # their first operand is no file
             is_unknown = name.startswith("$") and not name.startswith(listed) and not _NO_PATH.match(name)
             is_read = way != "rm" and (way != "for" or "*" in name)
-            if is_unknown and is_read and not re.search(rf"(?:(?<!>)>| -o) *{re.escape(name)}(?!{_WORD})", text[: use.start()]):
+            if (
+                is_unknown
+                and is_read
+                and not re.search(rf"(?:(?<!>)>| -o) *{re.escape(name)}(?!{_WORD})", text[: use.start()])
+            ):
                 return True
     return bool(_FURTHER_CODE.search(re.sub(r"(?m)^\s*#.*", "", text)))
 
@@ -50,7 +56,9 @@ def can_read_anything(script: str, env: dict[str, str]) -> bool:
 def uses(script: str, env: dict[str, str], folder: str) -> list[Use]:
     """Returns the uses of files by a script that starts in a folder."""
     text, found, removed = _expand(script, env), [], []
-    operands = ((use, word) for use in _USE.finditer(text) for word in _OPERAND.finditer(text, *use.span(2 if use[1] else 4)))
+    operands = (
+        (use, word) for use in _USE.finditer(text) for word in _OPERAND.finditer(text, *use.span(2 if use[1] else 4))
+    )
     for use, word in operands:
         way, name = (use[1] or use[3]).strip(), word[0]
         path = os.path.normpath(name if name.startswith("$") else os.path.join(folder, name))

@@ -73,10 +73,16 @@ class BaseSensorOperator(BaseOperator):
         raise NotImplementedError(f"{type(self).__name__} has no method poke")
 
     def execute(self, context: Any) -> Any:
-        is_task = _running.context is not None and _running.context["task"] is self  # otherwise, another task executes it
+        is_task = (
+            _running.context is not None and _running.context["task"] is self
+        )  # otherwise, another task executes it
         restarts = is_task and self.reschedule
-        frees_slot = is_task and _running.is_provided(self) and not hasattr(self, "python_callable")  # a wait would close the user's sockets
-        started, checks = (context["ti"].progress.started, context["ti"].progress.reschedules) if restarts else (time.time(), 0)
+        frees_slot = (
+            is_task and _running.is_provided(self) and not hasattr(self, "python_callable")
+        )  # a wait would close the user's sockets
+        started, checks = (
+            (context["ti"].progress.started, context["ti"].progress.reschedules) if restarts else (time.time(), 0)
+        )
         limit = self.execution_timeout.total_seconds() if self.execution_timeout and not self.reschedule else math.inf
         while not (found := self._check(context)):
             checks, waited = checks + 1, time.time() - started

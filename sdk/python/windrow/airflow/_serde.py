@@ -44,7 +44,10 @@ def encode(value: Any, keeps_tuples: bool = True) -> Any:
 
         if isinstance(value, list):
             return [inner(item) for item in value]
-        found = {json.dumps(key) if not keeps_tuples and type(key) in (bool, type(None)) else str(key): inner(item) for key, item in value.items()}
+        found = {
+            json.dumps(key) if not keeps_tuples and type(key) in (bool, type(None)) else str(key): inner(item)
+            for key, item in value.items()
+        }
         return _tagged("dict", list(found.items())) if _TYPE in found else found
     for kind in (tuple, set, frozenset):
         if isinstance(value, kind):
@@ -64,10 +67,15 @@ def _library_value(value: Any) -> Any:
     if isinstance(value, datetime.datetime):
         return _tagged("DateTime" if package == "pendulum" else "datetime", _moment(value))
     if isinstance(value, (datetime.date, datetime.time)):
-        return _tagged("time" if isinstance(value, datetime.time) else "Date" if package == "pendulum" else "date", value.isoformat())
+        return _tagged(
+            "time" if isinstance(value, datetime.time) else "Date" if package == "pendulum" else "date",
+            value.isoformat(),
+        )
     if isinstance(value, datetime.timedelta):
         return _tagged("timedelta", value.total_seconds())
-    if isinstance(value, decimal.Decimal):  # Airflow passes it as a float, which drops zeros at the end. Here, no other digit is lost
+    if isinstance(
+        value, decimal.Decimal
+    ):  # Airflow passes it as a float, which drops zeros at the end. Here, no other digit is lost
         short = str(float(value)) if value.is_finite() and value.as_tuple().exponent < 0 else f"{value:f}"  # type: ignore[operator]
         return _tagged("Decimal", short if value.is_finite() and decimal.Decimal(short) == value else str(value))
     if isinstance(value, uuid.UUID):
@@ -88,7 +96,9 @@ def _own_value(value: Any) -> Any:
     elif hasattr(kind, "__attrs_attrs__"):
         fields = {field.name.lstrip("_"): getattr(value, field.name) for field in kind.__attrs_attrs__ if field.init}
     else:
-        raise TypeError(f"an XCom cannot have the type {kind.__name__}: use a dict, a dataclass, or a class with serialize and deserialize")
+        raise TypeError(
+            f"an XCom cannot have the type {kind.__name__}: use a dict, a dataclass, or a class with serialize and deserialize"
+        )
     return _tagged("object", [kind.__module__, kind.__qualname__, getattr(kind, "__version__", 0), encode(fields)])
 
 
@@ -100,7 +110,9 @@ def _object(module: str, name: str, version: int, fields: Any) -> Any:
         return kind.deserialize(decode(fields), version)
     if hasattr(kind, "model_dump") or dataclasses.is_dataclass(kind) or hasattr(kind, "__attrs_attrs__"):
         return kind(**decode(fields))
-    raise TypeError(f"an XCom has the class {module}.{name}, which this task does not know: import it at the top of the file")
+    raise TypeError(
+        f"an XCom has the class {module}.{name}, which this task does not know: import it at the top of the file"
+    )
 
 
 def _moment(value: datetime.datetime) -> list[Any]:
@@ -130,7 +142,11 @@ def _table(frame: Any) -> dict[str, Any]:
             return [encode(list(index.names)), {"range": [index.start, index.stop, index.step]}]
         return [encode(list(index.names)), [column(index.get_level_values(level)) for level in range(index.nlevels)]]
 
-    return {"index": labels(frame.index), "columns": labels(frame.columns), "data": [column(frame.iloc[:, at]) for at in range(frame.shape[1])]}
+    return {
+        "index": labels(frame.index),
+        "columns": labels(frame.columns),
+        "data": [column(frame.iloc[:, at]) for at in range(frame.shape[1])],
+    }
 
 
 def _frame(table: dict[str, Any]) -> Any:
@@ -184,7 +200,9 @@ _DECODERS: dict[str, Callable[[Any], Any]] = {
     "numpy": lambda parts: _number(*parts),
     "DataFrame": _frame,
     "Series": lambda parts: _frame(parts[1]).iloc[:, 0].rename(decode(parts[0])),
-    "Timestamp": lambda parts: _pandas().Timestamp(parts[0]).tz_convert(parts[1]) if parts[1] else _pandas().Timestamp(parts[0]),
+    "Timestamp": lambda parts: (
+        _pandas().Timestamp(parts[0]).tz_convert(parts[1]) if parts[1] else _pandas().Timestamp(parts[0])
+    ),
     "Timedelta": lambda text: _pandas().Timedelta(text),
     "NaTType": lambda _: _pandas().NaT,
     "NAType": lambda _: _pandas().NA,
@@ -197,4 +215,8 @@ def decode(value: Any) -> Any:
         return [decode(item) for item in value]
     if not isinstance(value, dict):
         return value
-    return _DECODERS[value[_TYPE]](value["value"]) if _TYPE in value else {key: decode(item) for key, item in value.items()}
+    return (
+        _DECODERS[value[_TYPE]](value["value"])
+        if _TYPE in value
+        else {key: decode(item) for key, item in value.items()}
+    )

@@ -22,7 +22,13 @@ def lookup_variable(key: str) -> str | None:
     if not stored:
         return None
     value = json.loads(stored)
-    return value if isinstance(value, str) else json.dumps(value, indent=2) if isinstance(value, (dict, list)) else stored.decode()
+    return (
+        value
+        if isinstance(value, str)
+        else json.dumps(value, indent=2)
+        if isinstance(value, (dict, list))
+        else stored.decode()
+    )
 
 
 class Variable:
@@ -99,7 +105,9 @@ class _Configuration:
         name = f"{section.upper().replace('.', '_')}__{key.upper()}"
         value = os.environ.get(f"AIRFLOW__{name}", _DEFAULTS.get(name, fallback))
         if value is NOTSET:
-            raise OTHERS["AirflowConfigException"](f"[{section}] {key} is not set: set AIRFLOW__{name} in [tool.windrow.env]")
+            raise OTHERS["AirflowConfigException"](
+                f"[{section}] {key} is not set: set AIRFLOW__{name} in [tool.windrow.env]"
+            )
         return value
 
     get_mandatory_value = get

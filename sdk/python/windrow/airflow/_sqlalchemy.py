@@ -11,7 +11,9 @@ from typing import Any
 from .._errors import Fatal
 from .._standins import _unavailable
 
-_CHANGE = re.compile(r"\s*(update|insert|create|delete|drop|alter|grant|revoke|refresh|truncate|replace|load|import)\b", re.IGNORECASE)
+_CHANGE = re.compile(
+    r"\s*(update|insert|create|delete|drop|alter|grant|revoke|refresh|truncate|replace|load|import)\b", re.IGNORECASE
+)
 
 _uncommitted: dict[Any, str] = {}
 """The kind of a statement, by the transaction that SQLAlchemy has started for it."""
@@ -31,7 +33,9 @@ def adapt(sqlalchemy: Any) -> None:
         _uncommitted.pop(connection.get_transaction(), None)
 
     def executed(connection: Any, cursor: Any, statement: str, parameters: Any, context: Any, many: bool) -> None:
-        commits = context and context.execution_options.get("autocommit", context.is_crud or context.isddl or _CHANGE.match(statement))
+        commits = context and context.execution_options.get(
+            "autocommit", context.is_crud or context.isddl or _CHANGE.match(statement)
+        )
         is_unasked = connection.get_transaction() is getattr(connection, "_unasked", False)
         if statement.rstrip("; \n").lower().endswith("commit"):
             committed(connection)

@@ -29,7 +29,10 @@ def dag(dag_id: Any = "", **options: Any) -> Any:
         def create(*args: Any, **kwargs: Any) -> DAG:
             given = inspect.signature(function).bind(*args, **kwargs)
             given.apply_defaults()
-            with DAG((dag_id if isinstance(dag_id, str) else "") or function.__name__, **{"doc_md": function.__doc__, **options}) as created:
+            with DAG(
+                (dag_id if isinstance(dag_id, str) else "") or function.__name__,
+                **{"doc_md": function.__doc__, **options},
+            ) as created:
                 function(**{name: created.param(name, value) for name, value in given.arguments.items()})
             return created
 
@@ -44,15 +47,26 @@ class DecoratedOperator(BaseOperator):
     template_fields: Any = ("op_args", "op_kwargs")
 
     def __init__(
-        self, *, python_callable: Any, task_id: str, op_args: Any = None, op_kwargs: Any = None, kwargs_to_upstream: Any = None, **kwargs: Any
+        self,
+        *,
+        python_callable: Any,
+        task_id: str,
+        op_args: Any = None,
+        op_kwargs: Any = None,
+        kwargs_to_upstream: Any = None,
+        **kwargs: Any,
     ) -> None:
         signature, defaults = inspect.signature(python_callable), _operator.default_args()
         named = list(signature.parameters)[len(op_args or ()) :]
         self.python_callable, self.op_args = python_callable, op_args or []
         self.op_kwargs = {**{name: defaults[name] for name in named if name in defaults}, **(op_kwargs or {})}
         _operator.check_call(task_id, python_callable, self.op_args, self.op_kwargs)
-        upstream: Any = {name: self.op_kwargs if name == "op_kwargs" else value for name, value in (kwargs_to_upstream or {}).items()}
-        super().__init__(task_id=get_unique_task_id(task_id, kwargs.get("dag"), kwargs.get("task_group")), **upstream, **kwargs)
+        upstream: Any = {
+            name: self.op_kwargs if name == "op_kwargs" else value for name, value in (kwargs_to_upstream or {}).items()
+        }
+        super().__init__(
+            task_id=get_unique_task_id(task_id, kwargs.get("dag"), kwargs.get("task_group")), **upstream, **kwargs
+        )
 
     def execute(self, context: Any) -> Any:
         """Calls the function. The assets that it returns count as further outlets."""
@@ -82,7 +96,11 @@ class TaskDecorator:
 
     def __init__(self, function: Any, operator_class: Any, kwargs: dict[str, Any]) -> None:
         functools.update_wrapper(self, function)
-        self.function, self.operator_class, self.kwargs = function, operator_class, {"task_id": function.__name__, **kwargs}
+        self.function, self.operator_class, self.kwargs = (
+            function,
+            operator_class,
+            {"task_id": function.__name__, **kwargs},
+        )
         self.is_setup = self.is_teardown = self.on_failure_fail_dagrun = False
 
     def _marked(self, task: Any) -> XComArg:
@@ -116,12 +134,16 @@ class TaskDecorator:
         return self._marked(_operator.mapped(self.operator_class, given, expansion, is_function=True))
 
 
-def task_decorator_factory(python_callable: Any = None, *, multiple_outputs: bool | None = None, decorated_operator_class: Any, **kwargs: Any) -> Any:
+def task_decorator_factory(
+    python_callable: Any = None, *, multiple_outputs: bool | None = None, decorated_operator_class: Any, **kwargs: Any
+) -> Any:
     """Returns a function with ``@task``, or the decorator that makes one."""
 
     def decorate(function: Any) -> TaskDecorator:
         if not callable(function):
-            raise DefinitionError(f'@task needs a function, not {function!r}: pass options by name, such as @task(task_id="load")')
+            raise DefinitionError(
+                f'@task needs a function, not {function!r}: pass options by name, such as @task(task_id="load")'
+            )
         has_keys = _returns_dict(function) if multiple_outputs is None else multiple_outputs
         return TaskDecorator(function, decorated_operator_class, {**kwargs, "multiple_outputs": has_keys})
 
@@ -212,12 +234,17 @@ class _Group:
 
     def expand_kwargs(self, kwargs: Any) -> Any:
         """Runs the tasks of the group for each dict of arguments."""
-        return self._expand(ListOfDicts(kwargs, True), inspect.signature(self.function).parameters.keys() - self.shared.keys())
+        return self._expand(
+            ListOfDicts(kwargs, True), inspect.signature(self.function).parameters.keys() - self.shared.keys()
+        )
 
     def _expand(self, expansion: Expansion, names: Any) -> Any:
         with self._group() as group:
             if any(outer.expansion for outer in group.dag.open_groups):
-                _refused.refuse(f"Windrow cannot expand {group.group_id} in a group that is expanded", "expand one group over all combinations")
+                _refused.refuse(
+                    f"Windrow cannot expand {group.group_id} in a group that is expanded",
+                    "expand one group over all combinations",
+                )
             group.expansion = expansion
             result = self.function(**self.shared, **{name: MappedArgument(expansion, name) for name in names})
         _graph.connect(expansion.sources(), group)
@@ -234,11 +261,20 @@ def task_group(python_callable: Any = None, **options: Any) -> Any:
     """Makes the tasks of a function a group. The first argument can also be its id."""
     if callable(python_callable):
         return _Group(python_callable, options, {})
-    return lambda function: _Group(function, {**({"group_id": python_callable} if python_callable else {}), **options}, {})
+    return lambda function: _Group(
+        function, {**({"group_id": python_callable} if python_callable else {}), **options}, {}
+    )
 
 
 def asset(
-    *, uri: Any = None, name: str | None = None, group: str = "asset", extra: Any = None, watchers: Any = None, dag_id: str | None = None, **options: Any
+    *,
+    uri: Any = None,
+    name: str | None = None,
+    group: str = "asset",
+    extra: Any = None,
+    watchers: Any = None,
+    dag_id: str | None = None,
+    **options: Any,
 ) -> Any:
     """Makes a function a DAG with one task, which produces an asset. Its parameters can be the names of other assets."""
 

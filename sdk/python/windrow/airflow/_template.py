@@ -64,7 +64,10 @@ def environment(dag: Any, is_native: bool) -> Any:
     options: dict[str, Any] = {"undefined": jinja2.StrictUndefined, "extensions": ["jinja2.ext.do"], "cache_size": 0}
     if dag:
         options["loader"] = jinja2.FileSystemLoader([os.path.dirname(dag.fileloc), *(dag.template_searchpath or ())])
-        options |= {"undefined": dag.template_undefined or jinja2.StrictUndefined, **(dag.jinja_environment_kwargs or {})}
+        options |= {
+            "undefined": dag.template_undefined or jinja2.StrictUndefined,
+            **(dag.jinja_environment_kwargs or {}),
+        }
     made = (jinja2.nativetypes.NativeEnvironment if is_native else Sandboxed)(**options)
     made.filters.update({**FILTERS, **((dag and dag.user_defined_filters) or {})})
     made.globals.update((dag and dag.user_defined_macros) or {})
@@ -104,17 +107,26 @@ class Templater:
         self.prepare_template()
 
     def render_template_fields(self, context: Any, jinja_env: Any = None) -> None:
-        self._do_render_template_fields(self, self.template_fields, context, jinja_env or self.get_template_env(context.get("dag")), set())
+        self._do_render_template_fields(
+            self, self.template_fields, context, jinja_env or self.get_template_env(context.get("dag")), set()
+        )
 
-    def _do_render_template_fields(self, parent: Any, template_fields: Any, context: Any, jinja_env: Any, seen_oids: set[int]) -> None:
+    def _do_render_template_fields(
+        self, parent: Any, template_fields: Any, context: Any, jinja_env: Any, seen_oids: set[int]
+    ) -> None:
         for name in template_fields:
             value = getattr(parent, name)
             if callable(value):
                 setattr(parent, name, value(context=context, jinja_env=jinja_env))
-            elif value is not None and (rendered := self.render_template(value, context, jinja_env, seen_oids)) is not value:
+            elif (
+                value is not None
+                and (rendered := self.render_template(value, context, jinja_env, seen_oids)) is not value
+            ):
                 setattr(parent, name, rendered)
 
-    def render_template(self, content: Any, context: Any, jinja_env: Any = None, seen_oids: set[int] | None = None) -> Any:
+    def render_template(
+        self, content: Any, context: Any, jinja_env: Any = None, seen_oids: set[int] | None = None
+    ) -> Any:
         """Replaces templates and references in a value. It leaves out the objects in ``seen_oids``."""
         env, seen = jinja_env or self.get_template_env(), set() if seen_oids is None else seen_oids
 

@@ -76,7 +76,11 @@ class OnceTimetable(Timetable):
 
     def next_dagrun_info(self, *, last_automated_data_interval: Any, restriction: TimeRestriction) -> DagRunInfo | None:
         at = restriction.earliest or (None if self._needs_start else _timezone.utcnow())
-        return DagRunInfo.exact(at) if at and not last_automated_data_interval and at <= (restriction.latest or at) else None
+        return (
+            DagRunInfo.exact(at)
+            if at and not last_automated_data_interval and at <= (restriction.latest or at)
+            else None
+        )
 
 
 _PRESETS = {
@@ -154,7 +158,10 @@ class _Cron(Ticks):
 
     def _rule(self) -> dict[str, Any]:
         fields = self._expression.split()
-        return {"cron": " ".join([*fields[5:], *fields[:5]]), "timezone": _zone(self._timezone)}  # Airflow has the second last
+        return {
+            "cron": " ".join([*fields[5:], *fields[:5]]),
+            "timezone": _zone(self._timezone),
+        }  # Airflow has the second last
 
 
 class _Delta(Ticks):
@@ -202,7 +209,9 @@ class DeltaDataIntervalTimetable(_Delta, _ByInterval):
 class CronTriggerTimetable(_Cron, _ByTrigger):
     """A cron expression, as Airflow 3 understands it."""
 
-    def __init__(self, cron: str, *, timezone: Any, interval: Any = datetime.timedelta(), run_immediately: Any = False) -> None:
+    def __init__(
+        self, cron: str, *, timezone: Any, interval: Any = datetime.timedelta(), run_immediately: Any = False
+    ) -> None:
         _check_immediately(run_immediately)
         super().__init__(cron, timezone)
         self._interval = interval
@@ -219,7 +228,9 @@ class DeltaTriggerTimetable(_Delta, _ByTrigger):
 class MultipleCronTriggerTimetable(Timetable):
     """Several cron expressions."""
 
-    def __init__(self, *crons: str, timezone: Any, interval: Any = datetime.timedelta(), run_immediately: Any = False) -> None:
+    def __init__(
+        self, *crons: str, timezone: Any, interval: Any = datetime.timedelta(), run_immediately: Any = False
+    ) -> None:
         _check_immediately(run_immediately)
         self._parts = [CronTriggerTimetable(cron, timezone=timezone, interval=interval) for cron in crons]
 
@@ -233,8 +244,13 @@ class MultipleCronTriggerTimetable(Timetable):
 class EventsTimetable(Timetable):
     """A list of times."""
 
-    def __init__(self, event_dates: Any, restrict_to_events: bool = False, presorted: bool = False, description: Any = None) -> None:
-        self.event_dates, self.restrict_to_events = sorted(map(_timezone.convert_to_utc, event_dates)), restrict_to_events
+    def __init__(
+        self, event_dates: Any, restrict_to_events: bool = False, presorted: bool = False, description: Any = None
+    ) -> None:
+        self.event_dates, self.restrict_to_events = (
+            sorted(map(_timezone.convert_to_utc, event_dates)),
+            restrict_to_events,
+        )
 
     def infer_manual_data_interval(self, *, run_after: Any) -> DataInterval:
         if not self.restrict_to_events or not self.event_dates:
@@ -244,13 +260,19 @@ class EventsTimetable(Timetable):
     def next_dagrun_info(self, *, last_automated_data_interval: Any, restriction: TimeRestriction) -> DagRunInfo | None:
         last, (earliest, latest, catchup) = last_automated_data_interval, restriction
         limits = [earliest, last and last.end + _INSTANT, None if catchup else _timezone.utcnow()]
-        allowed = (at for at in self.event_dates if all(at >= limit for limit in limits if limit) and (not latest or at <= latest))
+        allowed = (
+            at
+            for at in self.event_dates
+            if all(at >= limit for limit in limits if limit) and (not latest or at <= latest)
+        )
         return next(map(DagRunInfo.exact, allowed), None)
 
 
 def _check_immediately(run_immediately: Any) -> None:
     if run_immediately:
-        raise DefinitionError("a new schedule waits for its next tick: remove run_immediately, and start the first run by hand")
+        raise DefinitionError(
+            "a new schedule waits for its next tick: remove run_immediately, and start the first run by hand"
+        )
 
 
 def _zone(timezone: Any) -> str:

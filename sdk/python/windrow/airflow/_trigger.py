@@ -22,7 +22,13 @@ def _exists(dag_id: str, run_id: str | None, logical_date: Any) -> bool:
 
 
 def trigger_dag(
-    dag_id: str, run_id: str | None = None, conf: Any = None, execution_date: Any = None, replace_microseconds: bool = True, *, logical_date: Any = None
+    dag_id: str,
+    run_id: str | None = None,
+    conf: Any = None,
+    execution_date: Any = None,
+    replace_microseconds: bool = True,
+    *,
+    logical_date: Any = None,
 ) -> Any:
     """Starts a run, and returns it."""
     date = logical_date or execution_date or _timezone.utcnow()
@@ -42,13 +48,17 @@ def adapt(module: Any) -> None:
         name = self.trigger_dag_id
         is_generated = run_id == DagRun.generate_run_id("manual", parsed_logical_date or _timezone.utcnow())
         has_date = self.logical_date is not module.NOTSET
-        if not self.reset_dag_run and _exists(name, None if is_generated else run_id, parsed_logical_date if has_date else None):
+        if not self.reset_dag_run and _exists(
+            name, None if is_generated else run_id, parsed_logical_date if has_date else None
+        ):
             kind = AirflowSkipException if self.skip_when_already_exists else AirflowFailException
             raise kind(f"DAG {name} has a run with this id or logical date: set reset_dag_run=True to run it again")
         started = _start(name, run_id, self.conf, parsed_logical_date, self.note)
         ti = _running.get_current_context()["ti"]
         ti.xcom_push(module.XCOM_RUN_ID, run_id)
-        end = ti.progress.started + (ti.task.execution_timeout.total_seconds() if ti.task.execution_timeout else float("inf"))
+        end = ti.progress.started + (
+            ti.task.execution_timeout.total_seconds() if ti.task.execution_timeout else float("inf")
+        )
         while self.wait_for_completion:
             run = DagRun.of_task(started, name)
             if run.state in self.failed_states:

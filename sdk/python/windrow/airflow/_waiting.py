@@ -89,7 +89,11 @@ class Progress:
     @classmethod
     def load(cls, try_number: int) -> Progress:
         stored: Any = load_checkpoint() if "resume" in attempt.call else None
-        is_own = isinstance(stored, dict) and stored.get("try_number") == try_number and stored.keys() == cls.__annotations__.keys()
+        is_own = (
+            isinstance(stored, dict)
+            and stored.get("try_number") == try_number
+            and stored.keys() == cls.__annotations__.keys()
+        )
         return cls(**dict(stored)) if is_own else cls(try_number, time.time())
 
     def _wait(self, seconds: float) -> NoReturn:
@@ -117,7 +121,9 @@ class Progress:
         except _Late:
             if min(ends) != deferral["until"]:
                 raise AirflowTaskTimeout(f"the task has taken longer than {limit}") from None
-            return task.resume_execution("__fail__", {"error": TaskDeferralTimeout("the trigger has taken too long")}, context)
+            return task.resume_execution(
+                "__fail__", {"error": TaskDeferralTimeout("the trigger has taken too long")}, context
+            )
         except Exception as e:
             error = TaskDeferralError(f"the trigger has failed: {type(e).__name__}: {e}")
             error.__cause__ = e
@@ -125,7 +131,9 @@ class Progress:
         if isinstance(event, TaskSuccessEvent):
             return _end(event, context)
         payload = _serde.decode(_serde.encode(event.payload))
-        return task.resume_execution(deferral["method"], {**_serde.decode(deferral["kwargs"]), "event": payload}, context)
+        return task.resume_execution(
+            deferral["method"], {**_serde.decode(deferral["kwargs"]), "event": payload}, context
+        )
 
 
 def _end(event: TaskSuccessEvent, context: Any) -> None:
@@ -161,7 +169,11 @@ async def _first_event(deferral: dict[str, Any], ti: Any, end: float) -> Any:
         seconds, left = _duration.seconds(delay), max(end - time.time(), 0)
         if asyncio.current_task() is not own:
             return await sleep(seconds, result)
-        if seconds < _SHORTEST or len(asyncio.all_tasks()) > 1 or getattr(asyncio.get_running_loop(), "_scheduled", None):
+        if (
+            seconds < _SHORTEST
+            or len(asyncio.all_tasks()) > 1
+            or getattr(asyncio.get_running_loop(), "_scheduled", None)
+        ):
             await sleep(min(seconds, left))  # a wait would stop the other coroutines and timers
         else:
             pause(min(seconds, left))

@@ -75,7 +75,9 @@ class Pushed:
         packed = zlib.compress(_json.encode(self.values), 1)
         starts = range(0, len(packed), _PART)
         for number, start in enumerate(starts):
-            state.shared.set(f"{_key(self._task)}:{number}", base64.b64encode(packed[start : start + _PART]).decode(), ttl=_TTL)
+            state.shared.set(
+                f"{_key(self._task)}:{number}", base64.b64encode(packed[start : start + _PART]).decode(), ttl=_TTL
+            )
             if number % 2:
                 state.commit()
         self._store({"parts": len(starts)})
@@ -92,7 +94,11 @@ class Pushed:
             del state.shared[_key(self._task)]  # together with the result
         if skipped is not None:
             return {"__type__": "xcoms", "value": self.values, "skip": skipped}
-        return {"__type__": "xcoms", "value": self.values} if self.values.keys() - {XCOM_RETURN_KEY} else self.values.get(XCOM_RETURN_KEY)
+        return (
+            {"__type__": "xcoms", "value": self.values}
+            if self.values.keys() - {XCOM_RETURN_KEY}
+            else self.values.get(XCOM_RETURN_KEY)
+        )
 
 
 _LOST: Any = object()
@@ -118,7 +124,9 @@ def select(values: Mapping[str, Any], key: str | None, has_keys: bool) -> list[A
     """Returns a list with the XCom of a key, or an empty one. With ``has_keys``, each key of the return value is one."""
     key = next(reversed(list(values)), "") if key is None else key
     if values.get(key) is _LOST:
-        raise Fatal(f"the XCom {key} is larger than {_PART // 1000} kB, and its task still runs or was killed: push smaller values")
+        raise Fatal(
+            f"the XCom {key} is larger than {_PART // 1000} kB, and its task still runs or was killed: push smaller values"
+        )
     if key in values and not (has_keys and key != XCOM_RETURN_KEY and key in _keys(values)):
         return [_serde.decode(values[key])]
     return [_serde.decode(_keys(values)[key])] if has_keys and key in _keys(values) else []

@@ -25,7 +25,9 @@ _POLL = 20.0  # seconds for which the server waits for a result
 
 _TURN = 1.0  # the same for groups, in which another task may have failed
 
-_FIRST_PAUSE = 0.005  # seconds before the second look at a task for which the server cannot wait. They double up to the interval
+_FIRST_PAUSE = (
+    0.005  # seconds before the second look at a task for which the server cannot wait. They double up to the interval
+)
 
 _LONG_PAUSE = 0.3  # seconds from which a task pauses without its slot
 
@@ -88,12 +90,20 @@ class Backend(BaseBackend):  # type: ignore[misc]
 
     def _extended(self, task: dict[str, Any]) -> dict[str, Any]:
         args, kwargs = arguments_of(self.app, task)
-        return {"name": name_of(task), "args": args, "kwargs": kwargs, "worker": task.get("worker"), "queue": queue_of(self.app, task)}
+        return {
+            "name": name_of(task),
+            "args": args,
+            "kwargs": kwargs,
+            "worker": task.get("worker"),
+            "queue": queue_of(self.app, task),
+        }
 
     def _meta(self, id: str, task: dict[str, Any]) -> dict[str, Any]:
         """Returns a task as Celery's backends store it."""
         state = _STATES.get(task["state"], states.PENDING)
-        if task["state"] in ("pending", "received") and task.get("resumes") and not task.get("error"):  # its wait is over
+        if (
+            task["state"] in ("pending", "received") and task.get("resumes") and not task.get("error")
+        ):  # its wait is over
             state = states.STARTED
         attempt = max((task.get("attempt") or 1) - task.get("resumes", 0), 1)
         meta: dict[str, Any] = {
@@ -115,7 +125,9 @@ class Backend(BaseBackend):  # type: ignore[misc]
             meta["result"], meta["traceback"], exact = _failure.restore(error, self.accept)
             if (arguments := self._arguments_for(task, error["type"])) is not None:
                 meta["result"]["exc_message"] = arguments
-            since = ((task.get("attempts") or [{}])[-1].get("finished_at") or task.get("finished_at")) if exact else None
+            since = (
+                ((task.get("attempts") or [{}])[-1].get("finished_at") or task.get("finished_at")) if exact else None
+            )
         elif state != states.PENDING and isinstance(progress, dict) and "state" in progress and "meta" in progress:
             return {**meta, "status": progress["state"], "result": _values.unpack(progress["meta"], self.accept)}
         elif state == states.STARTED and self._option(task, "track_started"):
@@ -227,7 +239,9 @@ class Backend(BaseBackend):  # type: ignore[misc]
                 meta, can_wait = self._read(last, 0 if max_iterations else 0.001 if has_waited else waiting.time(_TURN))
                 found, has_waited = {last: meta}, has_waited or can_wait
                 if run in pages:
-                    found.update((id, self._finished(id, task)) for id, task in pages[run].read(ids, bool(max_iterations)))
+                    found.update(
+                        (id, self._finished(id, task)) for id, task in pages[run].read(ids, bool(max_iterations))
+                    )
                 for id, meta in found.items():
                     if id in ids and meta["status"] in states.READY_STATES:
                         ids.discard(id)
@@ -260,7 +274,12 @@ class Backend(BaseBackend):  # type: ignore[misc]
         is_local = request is not None and (request.is_eager or (request.called_directly and not _attempt.current))
         if task_id and (not is_local or self.app.conf.task_store_eager_result):
             done = self.app.now().isoformat() if state in states.READY_STATES else None
-            meta = {"status": state, "result": _values.pack(result, self.serializer), "traceback": traceback, "date_done": done}
+            meta = {
+                "status": state,
+                "result": _values.pack(result, self.serializer),
+                "traceback": traceback,
+                "date_done": done,
+            }
             _store.put(self.app, _store.key("task-meta", task_id), meta, self.expires)
         return result
 

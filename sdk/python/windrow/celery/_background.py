@@ -26,12 +26,17 @@ def finish() -> None:
         return
     with contextlib.suppress(RuntimeError):  # they would wait forever
         threading._shutdown()  # type: ignore[attr-defined]
-    end = time.monotonic() + min(_PATIENCE, int(_host.call(_host.REMAINING, b"")) / 2000)  # half of the time that is left
+    end = time.monotonic() + min(
+        _PATIENCE, int(_host.call(_host.REMAINING, b"")) / 2000
+    )  # half of the time that is left
     _wait(end, only_own=True)  # they can need these clients
     if _thread._count():
         atexit._run_exitfuncs()
     for thread in _wait(end, only_own=False):
-        print(f"warning: the daemon thread {thread.name} ends with the attempt, but is not done: join or stop it in task_postrun", file=sys.stderr)
+        print(
+            f"warning: the daemon thread {thread.name} ends with the attempt, but is not done: join or stop it in task_postrun",
+            file=sys.stderr,
+        )
 
 
 def _wait(end: float, only_own: bool) -> list[threading.Thread]:
@@ -40,7 +45,11 @@ def _wait(end: float, only_own: bool) -> list[threading.Thread]:
         time.sleep(_TURN)
         frames = sys._current_frames()
         del frames[threading.get_ident()]
-        busy = [thread for thread in threading.enumerate() if thread.ident in frames and _has_work(thread, frames[thread.ident], only_own)]
+        busy = [
+            thread
+            for thread in threading.enumerate()
+            if thread.ident in frames and _has_work(thread, frames[thread.ident], only_own)
+        ]
         if not busy or time.monotonic() >= end:
             return busy
 
@@ -49,6 +58,10 @@ def _has_work(thread: threading.Thread, frame: Any, only_own: bool) -> bool:
     """Reports whether a thread does more than wait for a queue, an event, or the tasks of an empty loop."""
     if only_own and all(package(caller.f_code.co_filename) is not None for caller, _ in traceback.walk_stack(frame)):
         return False
-    if frame.f_back and frame.f_back.f_code.co_name == "_run_once" and isinstance(loop := frame.f_back.f_locals.get("self"), asyncio.BaseEventLoop):
+    if (
+        frame.f_back
+        and frame.f_back.f_code.co_name == "_run_once"
+        and isinstance(loop := frame.f_back.f_locals.get("self"), asyncio.BaseEventLoop)
+    ):
         return bool(asyncio.all_tasks(loop))
     return isinstance(thread, threading.Timer) or frame.f_code is not threading.Condition.wait.__code__

@@ -64,7 +64,9 @@ def _run_database_scheduler(app: Any, version: int) -> None:
     """Runs beat's loop until the next attempt is due, or nothing is due before it."""
     end = time.monotonic() + interval(app)
     scheduler = scheduler_class(app)(app, lazy=True)
-    if state.get("version") != version:  # beat writes beat_schedule to the database when it starts, and an upload is such a start
+    if (
+        state.get("version") != version
+    ):  # beat writes beat_schedule to the database when it starts, and an upload is such a start
         scheduler.setup_schedule()
         state["version"] = version
         state.commit()
@@ -87,7 +89,9 @@ def scheduler_class(app: Any) -> Any:
 
     class Entry(base.Entry):  # type: ignore[name-defined,misc]
         def __init__(self, model: Any, app: Any = None) -> None:
-            if not model.last_run_at and model.date_changed:  # old versions count from now, so the task would never be due
+            if (
+                not model.last_run_at and model.date_changed
+            ):  # old versions count from now, so the task would never be due
                 model.last_run_at = model.date_changed - datetime.timedelta(days=365 * 30 if model.start_time else 0)
             super().__init__(model, app)
 
@@ -98,7 +102,11 @@ def scheduler_class(app: Any) -> Any:
 
         def apply_entry(self, entry: Any, producer: Any = None) -> None:
             """Sends a task, and then stores the time of its run. Until then, the row describes this tick."""
-            row = self.Model.objects.filter(pk=entry.model.pk).values_list("pk", "total_run_count", "date_changed").first()
+            row = (
+                self.Model.objects.filter(pk=entry.model.pk)
+                .values_list("pk", "total_run_count", "date_changed")
+                .first()
+            )
             try:
                 if row:
                     _send_once(app, entry, " ".join(map(str, row)), self.apply_async)

@@ -38,7 +38,9 @@ class Chord:
 
     def _count(self, key: str, value: Any, counter: str) -> None:
         """Counts something once, also if its task runs again."""
-        _store.put(self._app, self._prefix + key, value, self._ttl, [{"key": f"{self._prefix}number/{counter}", "add": 1}])
+        _store.put(
+            self._app, self._prefix + key, value, self._ttl, [{"key": f"{self._prefix}number/{counter}", "add": 1}]
+        )
 
     def add_result(self, request: Any, state: str, result: Any) -> None:
         """Counts the result of a member. The task with the last one sends the body."""
@@ -46,7 +48,11 @@ class Chord:
         packed = _values.pack(backend.encode_result(result, state), backend.serializer)
         self._count("result/" + _names.digest(request.id), [request.group_index, request.id, state, packed], "results")
         numbers = {key.rpartition("/")[2]: value for key, value in _store.listed(app, self._prefix + "number/")}
-        if "size" not in numbers or numbers.get("results") != numbers["size"] + numbers.get("added", 0) or not self._claim(request):
+        if (
+            "size" not in numbers
+            or numbers.get("results") != numbers["size"] + numbers.get("added", 0)
+            or not self._claim(request)
+        ):
             return
         stored = dict(_store.listed(app, self._prefix))
         body = maybe_signature(request.chord, app=app)
@@ -65,14 +71,18 @@ class Chord:
         """Reports whether this task sends the body. Several can see the last result, and the first one may run again."""
         key = self._prefix + "sender"
         _store.put(self._app, key, request.id, self._ttl, once_with=[])
-        if not any(_store.listed(self._app, self._prefix + "number/size")):  # another one has sent it, and deleted the keys
+        if not any(
+            _store.listed(self._app, self._prefix + "number/size")
+        ):  # another one has sent it, and deleted the keys
             _store.delete_keys(self._app, [key])
             return False
         return (sender := _store.get(self._app, key)) is not None and sender.value == request.id
 
     def _join(self, stored: dict[str, Any], count: int) -> list[Any]:
         """Returns the argument of the body, or raises the failure of the first member that has one."""
-        parts = [self._value(key, head) for key, head in stored.items() if key.rpartition("/")[0] == self._prefix + "result"]
+        parts = [
+            self._value(key, head) for key, head in stored.items() if key.rpartition("/")[0] == self._prefix + "result"
+        ]
         if len(parts) != count:
             raise ChordError("results of the header have expired: increase result_expires")
         parts.sort(key=lambda part: (math.inf if part[0] is None else part[0], part[1]))
@@ -92,7 +102,9 @@ class Chord:
         """Returns the values of a header with groups. Celery 5.3 counts other tasks than its members, so some may still run."""
         if isinstance(result, ResultSet):
             return [self._arranged(member, values) for member in result.results]
-        return values[result.id] if result.id in values else result.get(timeout=_JOIN_TIMEOUT, disable_sync_subtasks=False)
+        return (
+            values[result.id] if result.id in values else result.get(timeout=_JOIN_TIMEOUT, disable_sync_subtasks=False)
+        )
 
     def _value(self, key: str, head: Any) -> Any:
         if head and "value" in head:

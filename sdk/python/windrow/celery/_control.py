@@ -46,7 +46,9 @@ class Control(control.Control):  # type: ignore[misc]
     def _revoke(self, id: str, terminate: bool) -> None:
         app = self.app
         task = _server.task(app, id)
-        if "id" not in task or task["state"] == "skipped":  # it can be sent later, as a step of a chain or a replacement
+        if (
+            "id" not in task or task["state"] == "skipped"
+        ):  # it can be sent later, as a step of a chain or a replacement
             remember_revoked(app, id)
             if app.backend.get_state(id) == states.PENDING and not hasattr(app.backend, "windrow"):
                 app.backend.mark_as_revoked(id, "revoked")
@@ -83,7 +85,9 @@ class Control(control.Control):  # type: ignore[misc]
             headers = dict(header.split("=", 1) for header in headers)
         for name, stamps in headers.items():
             for stamp in _listed(stamps):
-                for label, value in _options.labels({name: [stamp, stamp]}).items():  # as the first value, or a further one
+                for label, value in _options.labels(
+                    {name: [stamp, stamp]}
+                ).items():  # as the first value, or a further one
                     self._revoke_labelled(label, value, terminate)
         return self._reply(
             f"headers {headers} " + ("revoked" if terminate else "flagged as revoked, but not terminated"), **options
@@ -91,7 +95,10 @@ class Control(control.Control):  # type: ignore[misc]
 
     def _revoke_labelled(self, label: str, value: str, terminate: bool) -> None:
         """Revokes tasks one by one, so that their hooks learn of it, and then the steps of graphs whose turn has not come."""
-        path, cursor = f"/v1/tasks?state=pending,received,started,retry&limit=1000&label={quote(f'{label}={value}', safe='')}", ""
+        path, cursor = (
+            f"/v1/tasks?state=pending,received,started,retry&limit=1000&label={quote(f'{label}={value}', safe='')}",
+            "",
+        )
         while True:
             page = _server.request(self.app, "GET", path + cursor)
             for task in page["items"]:

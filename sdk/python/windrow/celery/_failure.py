@@ -59,11 +59,16 @@ def describe(error: Any, packed: Any, traceback: str | None) -> tuple[dict[str, 
     text = json.dumps(packed)
     fits, end = len(text) <= _MAX_EXCEPTION, ""
     if kind == "pydantic.ValidationError" or packed == _guess(failure):
-        fits, traceback = True, traceback and traceback.replace(_EXCEPTION, _EXCEPTION.replace(":", " :"))  # restore must not find it
+        fits, traceback = (
+            True,
+            traceback and traceback.replace(_EXCEPTION, _EXCEPTION.replace(":", " :")),
+        )  # restore must not find it
     else:
         end = _EXCEPTION + (text if fits else json.dumps(STORED))
     trace = (traceback or "").rstrip("\n" if end else "")[-_MAX_TRACE:]
-    while len(json.dumps({**failure, "trace": trace + end}, ensure_ascii=False).encode("utf-8", "replace")) > _MAX_ERROR:
+    while (
+        len(json.dumps({**failure, "trace": trace + end}, ensure_ascii=False).encode("utf-8", "replace")) > _MAX_ERROR
+    ):
         trace, failure["message"] = trace[len(trace) // 4 + 1 :], failure["message"][: None if trace else 200]
     return {**failure, "trace": trace + end}, fits
 
@@ -81,4 +86,8 @@ def restore(error: dict[str, Any], accept: Any) -> tuple[Any, str | None, bool]:
     if _EXCEPTION not in error.get("trace", ""):
         return _guess(error), text or None, True
     packed = json.loads(text)
-    return (_guess(error), trace or None, False) if packed == STORED else (_values.unpack(packed, accept), trace or None, True)
+    return (
+        (_guess(error), trace or None, False)
+        if packed == STORED
+        else (_values.unpack(packed, accept), trace or None, True)
+    )

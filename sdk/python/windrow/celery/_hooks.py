@@ -46,7 +46,11 @@ def keeps_backend(app: Any) -> bool:
     if "://" in name:  # the scheme names the class, as in db+postgresql://
         scheme = name.partition("://")[0].partition("+")[0]
         name = app.loader.override_backends.get(scheme, scheme)
-    return not isinstance(name, str) or name in ("django-db", "django-cache") or (("." in name or ":" in name) and not name.startswith(_REPLACED_BACKENDS))
+    return (
+        not isinstance(name, str)
+        or name in ("django-db", "django-cache")
+        or (("." in name or ":" in name) and not name.startswith(_REPLACED_BACKENDS))
+    )
 
 
 def see_calls(app: Any) -> bool:
@@ -85,7 +89,12 @@ def allow_graph(app: Any, names: Iterable[str]) -> bool:
 def _see_steps(app: Any) -> bool:
     """Reports whether the application has hooks for the steps of canvases. A router sees the result of the step before."""
     has_router = not all(isinstance(router, MapRoute) for router in app.amqp.router.routes)
-    return see_calls(app) or has_router or app.__class__.send_task is not Celery.send_task or app.conf.result_serializer != "json"
+    return (
+        see_calls(app)
+        or has_router
+        or app.__class__.send_task is not Celery.send_task
+        or app.conf.result_serializer != "json"
+    )
 
 
 def _sends_itself(task: Any) -> bool:
@@ -106,7 +115,9 @@ def find_step_by_step(app: Any) -> set[str]:
     roots = [(function, [task]) for task in tasks for function in _functions(task)]
     roots += [(function, tasks) for signal in _OF_TASKS for function in _receivers(signal)]
     graph = _reachable.Graph(function for function, _ in roots)  # it leaves out the functions of packages
-    using = graph.tasks(filter(_uses_canvas, graph.functions())) | {n for n, (function, _) in enumerate(roots) if _uses_canvas(function)}
+    using = graph.tasks(filter(_uses_canvas, graph.functions())) | {
+        n for n, (function, _) in enumerate(roots) if _uses_canvas(function)
+    }
     return {task.name for n in using for task in roots[n][1]} | {task.name for task in tasks if _sends_itself(task)}
 
 
@@ -124,8 +135,12 @@ def _is_celery(module: str | None) -> bool:
 
 def _functions(task: Any) -> list[Any]:
     """Returns the function of a task, and the methods of its classes."""
-    members = [member for kind in type(task).__mro__ if not _is_celery(kind.__module__) for member in vars(kind).values()]
-    return [getattr(member, "__func__", member) for member in members if type(member) in (types.FunctionType, staticmethod)]
+    members = [
+        member for kind in type(task).__mro__ if not _is_celery(kind.__module__) for member in vars(kind).values()
+    ]
+    return [
+        getattr(member, "__func__", member) for member in members if type(member) in (types.FunctionType, staticmethod)
+    ]
 
 
 def _uses_canvas(function: Any) -> bool:

@@ -23,7 +23,9 @@ class Inspect(control.Inspect):  # type: ignore[misc]
     def _request(self, command: str, **options: Any) -> Any:
         answer = getattr(self, f"_{command}", None)
         if answer is None:
-            raise NotImplementedError(f"inspect {command} does not exist in Windrow: see `windrow cluster worker --help`")
+            raise NotImplementedError(
+                f"inspect {command} does not exist in Windrow: see `windrow cluster worker --help`"
+            )
         only = [self.destination] if isinstance(self.destination, str) else self.destination
         workers = _server.request(self.app, "GET", "/v1/workers")["items"]
         self._first = min((worker["id"] for worker in workers), default="")
@@ -87,7 +89,9 @@ class Inspect(control.Inspect):  # type: ignore[misc]
             "kwargs": repr(kwargs) if safe else kwargs,
             "type": name_of(task),
             "hostname": task.get("worker") or self._first,
-            "time_start": _server.time_of(task["started_at"]).timestamp() if started and task.get("started_at") else None,
+            "time_start": _server.time_of(task["started_at"]).timestamp()
+            if started and task.get("started_at")
+            else None,
             "acknowledged": started,
             "delivery_info": {
                 "exchange": "",

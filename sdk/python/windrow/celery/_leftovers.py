@@ -92,6 +92,10 @@ def check() -> None:
                 _unavailable.failure = _unavailable.failure or Fatal(f"{position(file, line)}: {error.strerror}")
     for path in sorted(_unread) if not _host.envelope.get("share_files") else ():
         scratch = tempfile.gettempdir()
-        if not path.startswith((scratch + os.sep, _packages.FOLDER)) and not path.endswith(_NO_RESULTS) and _version(path) not in (None, _unread[path]):
+        if (
+            not path.startswith((scratch + os.sep, _packages.FOLDER))
+            and not path.endswith(_NO_RESULTS)
+            and _version(path) not in (None, _unread[path])
+        ):
             message = f"the task has written {path}, but files vanish when an attempt ends: store it in S3 or a database, or in {scratch} if nobody needs it"
             _unavailable.failure = _unavailable.failure or Fatal(message, type="local_file")

@@ -51,7 +51,11 @@ def no_tasks(app: Any) -> str:
 
 def left_out(app: Any) -> list[str]:
     """Returns why tasks and entries of beat_schedule are not uploaded."""
-    faults = [f"{where(task)}: {problem}" for task in own(app) if (problem := fault(app, task)) and not _beside.stays(app, task.name)]
+    faults = [
+        f"{where(task)}: {problem}"
+        for task in own(app)
+        if (problem := fault(app, task)) and not _beside.stays(app, task.name)
+    ]
     faults += filter(None, (entry_fault(app, name, given) for name, given in _entries(app)))
     return [f"left out: {text}" for text in faults]
 
@@ -68,10 +72,16 @@ def fault(app: Any, task: Any) -> str:
             return f"task {task.name} needs the serializer {serializer}: register it when the application is imported"
     if inspect.iscoroutinefunction(function(task)) and not _can_await(task):
         return f"task {task.name} is an async def, which only a custom pool runs: call it with asyncio.run in an ordinary task"
-    if task.acks_late and False in (getattr(task, "acks_on_timeout", None), task.acks_on_failure_or_timeout) and task.time_limit:
+    if (
+        task.acks_late
+        and False in (getattr(task, "acks_on_timeout", None), task.acks_on_failure_or_timeout)
+        and task.time_limit
+    ):
         return f"task {task.name} would run again after its time limit: remove acks_on_failure_or_timeout, and retry at a soft_time_limit"
     if getattr(task, "retry_on_worker_lost", None) and not task.acks_late:
-        return f"task {task.name} has retry_on_worker_lost: set acks_late=True, which runs it again if its worker is lost"
+        return (
+            f"task {task.name} has retry_on_worker_lost: set acks_late=True, which runs it again if its worker is lost"
+        )
     return ""
 
 
@@ -122,7 +132,9 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
     defaults = {
         **_retry(),
         "ack": "late" if task.acks_late else "early",
-        **_options.limits(task.time_limit or app.conf.task_time_limit or "max", task.soft_time_limit or app.conf.task_soft_time_limit),
+        **_options.limits(
+            task.time_limit or app.conf.task_time_limit or "max", task.soft_time_limit or app.conf.task_soft_time_limit
+        ),
     }
     if (name := queue(app, task)) not in ("", app.conf.task_default_queue):
         defaults["queue"] = _names.queue(name, app.conf.task_default_queue)
@@ -134,7 +146,12 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
         defaults["expected_errors"] = [_failure.type_of(error) for error in _listed(task.throws)]
     if (ttl := _options.seconds(app.conf.result_expires) or _FOREVER) != _DAY and not _hooks.keeps_backend(app):
         defaults["result_ttl"] = min(max(ttl, 1), _FOREVER)
-    found: dict[str, Any] = {"name": _names.task(task.name), "full_name": True, "defaults": defaults, "on_failure": f".{ENDED}"}
+    found: dict[str, Any] = {
+        "name": _names.task(task.name),
+        "full_name": True,
+        "defaults": defaults,
+        "on_failure": f".{ENDED}",
+    }
     if text := getattr(task.run, "__doc__", None):
         found["description"] = inspect.cleandoc(text)
     params, secrets = _params(task)
@@ -171,7 +188,9 @@ def _params(task: Any) -> tuple[dict[str, Any] | None, list[str]]:
     except Exception:  # annotations can be anything
         try:
             given = inspect.signature(task.run).parameters.values()
-        except Exception:  # a decorator has removed the parameter for the task, or an annotation names what only type checkers import
+        except (
+            Exception
+        ):  # a decorator has removed the parameter for the task, or an annotation names what only type checkers import
             return None, secrets
         if any(p.kind is p.VAR_POSITIONAL for p in given):
             return None, secrets
@@ -209,7 +228,9 @@ def _listed(value: Any) -> Any:
 
 def schedules(app: Any) -> list[dict[str, Any]]:
     """Returns the entries of beat_schedule. Celery's beat sends them while some tasks still use the broker."""
-    return [entry(app, name, given) for name, given in _entries(app) if not entry_fault(app, name, given)] + _own_schedules(app)
+    return [
+        entry(app, name, given) for name, given in _entries(app) if not entry_fault(app, name, given)
+    ] + _own_schedules(app)
 
 
 def _entries(app: Any) -> list[tuple[str, Any]]:
@@ -257,10 +278,16 @@ def warnings(app: Any) -> list[str]:
     if not (scheduler or is_usual or _beside.is_used(app) or app.conf.get("windrow_database_beat") is False):
         found.append(f"the scheduler {app.conf.beat_scheduler} is not used: only the entries of beat_schedule run")
     for name, usual in (("Request", "celery.worker.request:Request"), ("Strategy", "celery.worker.strategy:default")):
-        if task := next((task for task in own(app) if getattr(task, name) != usual and not _beside.stays(app, task.name)), None):
-            found.append(f"{where(task)}: the class in {name} is not used: use the methods of the task, such as on_failure")
+        if task := next(
+            (task for task in own(app) if getattr(task, name) != usual and not _beside.stays(app, task.name)), None
+        ):
+            found.append(
+                f"{where(task)}: the class in {name} is not used: use the methods of the task, such as on_failure"
+            )
     if any(task.name in _hooks.step_by_step and not _beside.stays(app, task.name) for task in own(app)):
-        found.append("the project has hooks, so its chords, signals and result backend miss a revoke by `windrow` or the web UI: use app.control.revoke")
+        found.append(
+            "the project has hooks, so its chords, signals and result backend miss a revoke by `windrow` or the web UI: use app.control.revoke"
+        )
     return found
 
 
@@ -281,7 +308,12 @@ def _direct(app: Any, given: dict[str, Any]) -> dict[str, Any]:
     """Returns the call or canvas of an entry. It raises NeedsMessage if the project's code must take part in each tick."""
     signature = app.signature(given["task"], args=given.get("args") or (), kwargs=given.get("kwargs") or {})
     signature.set(**(given.get("options") or {}))
-    if not _hooks.allow_graph(app, [given["task"]]) or signature.options.keys() & {"countdown", "link", "link_error", "task_id"}:
+    if not _hooks.allow_graph(app, [given["task"]]) or signature.options.keys() & {
+        "countdown",
+        "link",
+        "link_error",
+        "task_id",
+    }:
         raise _values.NeedsMessage
     plan = Plan(app, inside=True, replaces=True)
     form = plan.part(signature).form
@@ -326,9 +358,17 @@ def _check_usual(app: Any, name: str, when: Any) -> None:
     for method in ("is_due", "remaining_estimate", "remaining_delta", "now", "tz"):
         owner = next((kind for kind in type(when).__mro__ if method in vars(kind)), schedule)
         if owner.__module__ != schedule.__module__:
-            raise DefinitionError(f"beat_schedule: {name}: {owner.__name__} has its own {method}, which is not used: use crontab or a number of seconds")
-    if when.nowfun and (isinstance(when, crontab) or getattr(when, "relative", False)) and str(when.now().tzinfo) != str(app.timezone):
-        raise DefinitionError(f"beat_schedule: {name}: its nowfun is not used: remove it, and give the times in the time zone {app.timezone}")
+            raise DefinitionError(
+                f"beat_schedule: {name}: {owner.__name__} has its own {method}, which is not used: use crontab or a number of seconds"
+            )
+    if (
+        when.nowfun
+        and (isinstance(when, crontab) or getattr(when, "relative", False))
+        and str(when.now().tzinfo) != str(app.timezone)
+    ):
+        raise DefinitionError(
+            f"beat_schedule: {name}: its nowfun is not used: remove it, and give the times in the time zone {app.timezone}"
+        )
 
 
 def _rounded(name: str, seconds: float) -> str:

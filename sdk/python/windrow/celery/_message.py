@@ -60,11 +60,16 @@ class Producer:
             if "task" not in body:  # the event task-sent
                 return
             body, headers = _from_protocol_1(body, headers)
-        exchange, routing_key = getattr(properties["exchange"], "name", properties["exchange"]), properties["routing_key"]
+        exchange, routing_key = (
+            getattr(properties["exchange"], "name", properties["exchange"]),
+            properties["routing_key"],
+        )
         queue = _queue(self._app, exchange, routing_key, properties["declare"] or [])
         delivery = {"exchange": exchange, "routing_key": routing_key}
         form = self._options_of(headers, properties, queue)
-        form.update(self._content(body, serializer, {**self._headers(body, headers, properties), "delivery_info": delivery}))
+        form.update(
+            self._content(body, serializer, {**self._headers(body, headers, properties), "delivery_info": delivery})
+        )
         if body[2].get("chord") or _hooks.see_revocations(self._app):
             form.pop("expires", None)  # the attempt then notices it, as a worker does
         attempt = _attempt.current
@@ -90,7 +95,8 @@ class Producer:
         others = {
             "priority": None if properties.get("priority") is None else _options.priority(properties["priority"]),
             "ignore_result": headers.get("ignore_result") or None,
-            "display_name": _options.display_name(headers.get("shadow") or (name if _names.task(name) != name else "")) or None,
+            "display_name": _options.display_name(headers.get("shadow") or (name if _names.task(name) != name else ""))
+            or None,
             "labels": _options.labels(stamps) or None,
         }
         return {**form, **{option: value for option, value in others.items() if value is not None}}
@@ -99,9 +105,20 @@ class Producer:
         """Returns the headers and properties that the task will see."""
         found = dict(headers)
         for name, value in zip(("argsrepr", "kwargsrepr"), body):
-            if found.get(name) == saferepr(value, self._app.amqp.argsrepr_maxsize) and self._hides_arguments(headers["task"]):
+            if found.get(name) == saferepr(value, self._app.amqp.argsrepr_maxsize) and self._hides_arguments(
+                headers["task"]
+            ):
                 del found[name]  # the task can compute it
-        unused = ("exchange", "routing_key", "declare", "retry", "retry_policy", "compression", "timeout", "confirm_timeout")
+        unused = (
+            "exchange",
+            "routing_key",
+            "declare",
+            "retry",
+            "retry_policy",
+            "compression",
+            "timeout",
+            "confirm_timeout",
+        )
         own = {name: value for name, value in properties.items() if name not in unused and value is not None}
         return {**found, "properties": own}
 
@@ -115,12 +132,20 @@ class Producer:
         packed = _values.pack(body, serializer)
         if _values.is_wrapped(packed):
             args, kwargs = [], packed
-        elif isinstance(packed, list) and len(packed) == 3 and isinstance(packed[0], list) and isinstance(packed[1], dict):
+        elif (
+            isinstance(packed, list)
+            and len(packed) == 3
+            and isinstance(packed[0], list)
+            and isinstance(packed[1], dict)
+        ):
             args, kwargs, embedded = packed
             if embedded != _EMBEDDED:
                 kwargs[KEY] = {"embedded": embedded}
         else:  # JSON in a form of the project's own
-            args, kwargs = [], {KEY: {"content_type": _values.JSON, "content_encoding": "utf-8", "text": json.dumps(packed)}}
+            args, kwargs = (
+                [],
+                {KEY: {"content_type": _values.JSON, "content_encoding": "utf-8", "text": json.dumps(packed)}},
+            )
         shown = _values.pack(headers, "json")
         if _values.is_wrapped(shown) or len(json.dumps(shown)) > _MAX_HEADERS:
             kwargs.setdefault(KEY, {})["headers"] = shown
@@ -144,7 +169,9 @@ def _queue(app: Any, exchange: str, routing_key: str, declared: list[Any]) -> st
         for binding in (queue, *queue.bindings):
             if binding.exchange is not None and binding.exchange.name == exchange:
                 if binding.exchange.type == "fanout":
-                    raise NotImplementedError(f"the exchange {exchange} sends a task to all workers: use a queue, and a group")
+                    raise NotImplementedError(
+                        f"the exchange {exchange} sends a task to all workers: use a queue, and a group"
+                    )
                 if _matches(binding.routing_key or "", routing_key, binding.exchange.type == "topic"):
                     found.add(queue.name)
     if len(found) != 1:
@@ -194,7 +221,9 @@ def shrunk(app: Any, form: Form, limit: int) -> Form:
         return form
     _check_reader(app, form["headers"]["task"])
     key = _store.key("arguments", uuid())
-    _store.put(app, key, [form["args"], form["kwargs"]], _KEPT_FOR + max(_options.seconds_until(form.get("eta") or 0), 0))
+    _store.put(
+        app, key, [form["args"], form["kwargs"]], _KEPT_FOR + max(_options.seconds_until(form.get("eta") or 0), 0)
+    )
     return {**form, "args": [], "kwargs": {KEY: {"stored": key}}}
 
 
@@ -219,4 +248,8 @@ def read(app: Any, call: Form) -> tuple[list[Any], dict[str, Any], dict[str, Any
     body = {KEY: rest} if "content_type" in rest else [args, kwargs, rest.get("embedded", _EMBEDDED)]
     args, kwargs, embedded = _values.unpack(body, accept)
     headers = _values.unpack(rest.get("headers", call["headers"]), ["json"])
-    return args, kwargs, {**{name: value for name, value in headers.items() if not name.startswith("windrow_")}, **embedded}
+    return (
+        args,
+        kwargs,
+        {**{name: value for name, value in headers.items() if not name.startswith("windrow_")}, **embedded},
+    )

@@ -50,7 +50,9 @@ def _plan(app: Any, signature: Any, is_canvas: bool, replaces: bool = False) -> 
     if not plan.is_exact or ((is_canvas or plan.tasks > 1) and not _hooks.allow_graph(app, plan.names)):
         raise NeedsMessage
     is_step = replaces and attempt and attempt.in_graph
-    for call in (call for call in plan.calls.values() if call.get("ignore_result")):  # the server would not pass its result on
+    for call in (
+        call for call in plan.calls.values() if call.get("ignore_result")
+    ):  # the server would not pass its result on
         if is_step:
             del call["ignore_result"], call["headers"]["ignore_result"]
         elif plan.passes_results:
@@ -126,7 +128,11 @@ def _apply_async(original: Any) -> Any:
         app = self.app
         if app.conf.task_always_eager or _beside.way.get():
             return original(self, args, kwargs, **options)
-        if not _attempt.current and _beside.is_used(app) and not _beside.has_moved(app, _whole(self, args, kwargs, options), options):
+        if (
+            not _attempt.current
+            and _beside.is_used(app)
+            and not _beside.has_moved(app, _whole(self, args, kwargs, options), options)
+        ):
             return _on_way(_beside.BROKER, original, self, args, kwargs, **options)
         with contextlib.suppress(NeedsMessage):
             if not (_hooks.see_calls(app) or (_attempt.current and _attempt.current.continues_canvas)):
@@ -169,8 +175,12 @@ def _on_replace(original: Any) -> Any:
                 raise NeedsMessage
             attempt.replacement = _server.encoded(part.form)
             raise Ignore("Replaced by new task")
-        if attempt.in_graph and _host.envelope.get("client_id"):  # the graph could not wait for the task that takes its id
-            raise ImproperlyConfigured("this replacement must be sent step by step: set app.conf.windrow_step_by_step = True")
+        if attempt.in_graph and _host.envelope.get(
+            "client_id"
+        ):  # the graph could not wait for the task that takes its id
+            raise ImproperlyConfigured(
+                "this replacement must be sent step by step: set app.conf.windrow_step_by_step = True"
+            )
         try:
             return _on_way(_beside.MESSAGES, original, self, signature)
         except Ignore:

@@ -46,6 +46,8 @@ def chord_error(chord: Chord, failed: dict[str, Any], error: BaseException) -> B
     """Returns the exception of a chord's body, as with Celery's backend for Redis."""
     if chord.body is None:
         return error
-    found: BaseException = ChordError(f"Dependency {id_of(chord.member, failed['id'])} raised {error!r}" if chord.member else f"Join error: {error!r}")
+    found: BaseException = ChordError(
+        f"Dependency {id_of(chord.member, failed['id'])} raised {error!r}" if chord.member else f"Join error: {error!r}"
+    )
     found.__cause__ = error if chord.member else None
     return found

@@ -187,7 +187,11 @@ class Plan:
         form.setdefault("link_error", []).append(call)
 
     def _members(
-        self, signatures: Iterable[Any], options: dict[str, Any], errbacks: list[Errback] | None = None, chosen: str | None = None
+        self,
+        signatures: Iterable[Any],
+        options: dict[str, Any],
+        errbacks: list[Errback] | None = None,
+        chosen: str | None = None,
     ) -> tuple[list[Part], int, Results]:
         """Translates the members of a group. A group in a group is part of it, and an empty chain vanishes, as in Celery."""
         self._check(options, _OF_GROUPS)
@@ -207,11 +211,15 @@ class Plan:
         return (
             parts,
             last,
-            lambda run: GroupResult(chosen or self.id(run, number), [part.results(run) for part in parts], app=self.app),
+            lambda run: GroupResult(
+                chosen or self.id(run, number), [part.results(run) for part in parts], app=self.app
+            ),
         )
 
     def _group(self, signature: Any) -> Part:
-        members, last, results = self._members(signature.tasks, signature.options, chosen=signature.options.get("task_id"))
+        members, last, results = self._members(
+            signature.tasks, signature.options, chosen=signature.options.get("task_id")
+        )
 
         def unpacked(run: str) -> Any:
             """Returns the inner group of a group whose only member ends with one, as Celery does."""
@@ -247,9 +255,14 @@ class Plan:
         """Notes what the failure of a member means for the body."""
         has_groups = any(_ends_with_group(member.form) for member in members)
         first = body.numbers.start if "chain" in body.form else body.last
-        target, is_immutable = None if "group" in body.form else self._reference(first), "immutable" in self.calls.get(first, ())
+        target, is_immutable = (
+            None if "group" in body.form else self._reference(first),
+            "immutable" in self.calls.get(first, ()),
+        )
         for member in members:
-            chord = _place.Chord(members[-1].numbers.stop - 1, None if has_groups else self._reference(member.last), target, is_immutable)
+            chord = _place.Chord(
+                members[-1].numbers.stop - 1, None if has_groups else self._reference(member.last), target, is_immutable
+            )
             for number in member.numbers:
                 self._chords.setdefault(number, chord)
 
@@ -267,7 +280,9 @@ class Plan:
         for before, part in zip(parts, parts[1:]):  # Celery makes a chord of a group and the next step
             self._note_header(before.members, part)
             self._note_next(before, part)
-        if signature.options.get("link_error") and any(map(_has_callbacks, signature.tasks)):  # Celery merges them into those of each step
+        if signature.options.get("link_error") and any(
+            map(_has_callbacks, signature.tasks)
+        ):  # Celery merges them into those of each step
             self.is_exact = False
         form = parts[0].form if len(parts) == 1 else {"chain": [part.form for part in parts]}
 

@@ -16,7 +16,12 @@ def parts() -> Iterator[dict[str, Any]]:
     for task, obstacles in zip(_manifest.own(app), _warnings.obstacles(functions(), _files.faults)):
         fault = _manifest.fault(app, task)
         place = _manifest.where(task)
-        yield {"kind": "task", "name": task.name, "place": place, "faults": [f"{place}: {fault}"] * bool(fault) + obstacles}
+        yield {
+            "kind": "task",
+            "name": task.name,
+            "place": place,
+            "faults": [f"{place}: {fault}"] * bool(fault) + obstacles,
+        }
     for name, entry in (app.conf.beat_schedule or {}).items():
         fault = _manifest.entry_fault(app, str(name), entry)
         yield {"kind": "schedule", "name": str(name), "place": "", "faults": [fault] if fault else []}

@@ -17,7 +17,9 @@ def install() -> None:
     """Lets Celery describe arguments only if somebody reads the text, and results not at all: only its workers log them."""
     Context.argsrepr, Context.kwargsrepr = _Description("args"), _Description("kwargs")
     trace.saferepr = lambda *args, **options: ""
-    trace.traceback_clear = lambda exc=None: None  # the debugger of a replay needs the variables, so the worker clears them later
+    trace.traceback_clear = lambda exc=None: (
+        None
+    )  # the debugger of a replay needs the variables, so the worker clears them later
 
 
 class _Description:

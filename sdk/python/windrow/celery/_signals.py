@@ -51,7 +51,9 @@ def start(app: Any) -> None:
     for kind, step in steps:
         name = f"{step.__module__}.{step.__name__}"
         if kind == "consumer" or hasattr(step, "start"):
-            _failures.append(f"the bootstep {name} does not run, because there is no process of a worker: use worker_init or task_prerun")
+            _failures.append(
+                f"the bootstep {name} does not run, because there is no process of a worker: use worker_init or task_prerun"
+            )
             continue
         try:
             _steps.append(step(worker))

@@ -47,7 +47,9 @@ def put(app: Any, key: str, value: Any, ttl: float | None, once_with: list[dict[
     text = json.dumps(value)
     head = {"value": value}
     if len(text) > 2 * _PIECE:
-        pieces = [{"key": f"{key}/{n}", "value": text[at : at + _PIECE]} for n, at in enumerate(range(0, len(text), _PIECE))]
+        pieces = [
+            {"key": f"{key}/{n}", "value": text[at : at + _PIECE]} for n, at in enumerate(range(0, len(text), _PIECE))
+        ]
         for at in range(0, len(pieces), 3):
             change(app, pieces[at : at + 3], ttl and ttl + 60)
         head = {"pieces": len(pieces), "checksum": zlib.crc32(text.encode())}

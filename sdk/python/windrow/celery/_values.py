@@ -67,7 +67,12 @@ def _refuse(text: str) -> NoReturn:
 
 
 def is_wrapped(value: Any) -> bool:
-    return isinstance(value, dict) and len(value) == 1 and isinstance(value.get(KEY), dict) and "content_type" in value[KEY]
+    return (
+        isinstance(value, dict)
+        and len(value) == 1
+        and isinstance(value.get(KEY), dict)
+        and "content_type" in value[KEY]
+    )
 
 
 def unpack(value: Any, accept: Any) -> Any:

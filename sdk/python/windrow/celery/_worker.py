@@ -68,9 +68,14 @@ class Worker:
         self.tasks = {_names.task(name): task for name, task in app.tasks.items()}
         """The tasks by their names on the server."""
         self.backend = Recorder(app=app)
-        self._default_queue, self._accept = app.conf.task_default_queue, app.conf.accept_content  # settings are slow to read
+        self._default_queue, self._accept = (
+            app.conf.task_default_queue,
+            app.conf.accept_content,
+        )  # settings are slow to read
         self._has_time_limit = bool(app.conf.task_time_limit)
-        self._queues = {_names.queue(name, self._default_queue): name for name in (*queues, *app.amqp.queues, self._default_queue)}
+        self._queues = {
+            _names.queue(name, self._default_queue): name for name in (*queues, *app.amqp.queues, self._default_queue)
+        }
 
     def run(self, call: Form, envelope: bytes) -> int:
         """Runs an attempt. ``envelope`` is the JSON of the call, which stays as it is if the task changes its arguments."""
@@ -86,7 +91,9 @@ class Worker:
         request = self._request(task.name, call, _shortcuts.has_marks(envelope))
         attempt = _attempt.current = Attempt(request["id"])
         attempt.in_graph = in_graph
-        attempt.has_time_limit = "soft_deadline" in call or self._has_time_limit or bool(task.time_limit) or any(request["timelimit"] or ())
+        attempt.has_time_limit = (
+            "soft_deadline" in call or self._has_time_limit or bool(task.time_limit) or any(request["timelimit"] or ())
+        )
         if _message.is_message(call):
             attempt.continues_canvas = any(map(request.get, _hooks.CANVAS))
             if request.get("expires") and _options.seconds_until(request["expires"]) < 0:
@@ -108,7 +115,9 @@ class Worker:
             return self._ignore(attempt, value)
         if state != states.SUCCESS:
             return self._fail(value, traceback)
-        if (ignores := request.get("ignore_result")) is False or not (ignores or (task.ignore_result and not in_graph)):  # a step can follow
+        if (ignores := request.get("ignore_result")) is False or not (
+            ignores or (task.ignore_result and not in_graph)
+        ):  # a step can follow
             _host.call(_host.OUTPUT, attempt.output or self._output(value))
         if key := _message.stored_key(call):
             _store.delete(self.app, key)
@@ -176,7 +185,9 @@ class Worker:
         except BaseException as e:  # the tracer has told nobody
             _soft_limit.stop()
             reason = f"exitcode {e.code or 0}" if isinstance(e, SystemExit) else repr(e)
-            error = _unavailable.failure or (e if isinstance(e, Exception) else WorkerLostError(f"Worker exited prematurely: {reason}."))
+            error = _unavailable.failure or (
+                e if isinstance(e, Exception) else WorkerLostError(f"Worker exited prematurely: {reason}.")
+            )
             _report_failure(task, Context(request, called_directly=False), error, call_handlers=False)
             return states.FAILURE, error, _traceback.text(e)
         finally:
@@ -197,12 +208,20 @@ class Worker:
     def _continue(self, call: Form, checkpoint: Form, request: dict[str, Any], next: Form, reason: Any) -> int:
         """Runs the call that a task has sent with its own id: as its next attempt, or else as its replacement."""
         hard, soft = request["timelimit"] or (None, None)
-        now = {"queue": call.get("queue", _names.DEFAULT_QUEUE), "priority": call.get("priority", 5), **_options.limits(hard, soft)}
+        now = {
+            "queue": call.get("queue", _names.DEFAULT_QUEUE),
+            "priority": call.get("priority", 5),
+            **_options.limits(hard, soft),
+        }
         is_retry = next["task"].lstrip(".") == call["task"] and next["headers"].get("retries", 0) > request["retries"]
-        has_changes = any(next.get(name) not in (None, now.get(name)) for name in ("queue", "priority", "timeout", "soft_timeout"))
+        has_changes = any(
+            next.get(name) not in (None, now.get(name)) for name in ("queue", "priority", "timeout", "soft_timeout")
+        )
         depth = (call.get("headers") or {}).get(_DEPTH, 0)
         if is_retry and has_changes and depth >= _MAX_REPLACEMENTS:
-            logging.getLogger("windrow").warning("the retries have changed their options too often: they stay as they are")
+            logging.getLogger("windrow").warning(
+                "the retries have changed their options too often: they stay as they are"
+            )
             has_changes = False
         next["headers"][_DEPTH] = depth + has_changes
         if not is_retry or has_changes:
@@ -212,12 +231,18 @@ class Worker:
             return 0
         changes = {"headers": next["headers"]}
         if "args" in checkpoint or "input" in call or _arguments(next) != _arguments(call):
-            changes = _message.shrunk(self.app, {name: next.get(name) for name in ("headers", "args", "kwargs", "eta")}, _MAX_CHECKPOINT)
+            changes = _message.shrunk(
+                self.app, {name: next.get(name) for name in ("headers", "args", "kwargs", "eta")}, _MAX_CHECKPOINT
+            )
         _host.ask(_host.KEEP, json.dumps(changes).encode())
         if "args" in changes and "args" in checkpoint and (key := _message.stored_key(checkpoint)):
             _store.delete(self.app, key)
         after = max(_options.seconds_until(next.get("eta") or 0), 0.001)
-        return self._fail(getattr(reason, "exc", None) or reason or RuntimeError("the task has asked for another attempt"), None, after)
+        return self._fail(
+            getattr(reason, "exc", None) or reason or RuntimeError("the task has asked for another attempt"),
+            None,
+            after,
+        )
 
     def _reject(self, task: Any, request: dict[str, Any], checkpoint: Form, reason: Any) -> int:
         """Ends the attempt, and puts the task back into its queue if the exception asks for that."""
@@ -236,11 +261,16 @@ class Worker:
             return 0
         if state == states.FAILURE and not attempt.in_graph:
             return self._fail(result, traceback)
-        if state in (states.SUCCESS, *states.EXCEPTION_STATES) or len(json.dumps(attempt.progress)) > _attempt.MAX_KEPT_PROGRESS:
+        if (
+            state in (states.SUCCESS, *states.EXCEPTION_STATES)
+            or len(json.dumps(attempt.progress)) > _attempt.MAX_KEPT_PROGRESS
+        ):
             self.backend.publish(attempt.id, result, state, traceback)
             with contextlib.suppress(_errors.SoftTimeout):
                 _host.ask(_host.PROGRESS, json.dumps({"state": state}).encode())
-        _host.call(_host.FAIL, json.dumps({"type": "skipped", "message": str(reason)[:300] or "raised Ignore"}).encode())
+        _host.call(
+            _host.FAIL, json.dumps({"type": "skipped", "message": str(reason)[:300] or "raised Ignore"}).encode()
+        )
         return 1
 
     def _discard(self, task: Any, request: dict[str, Any], reason: str) -> int:
@@ -255,7 +285,9 @@ class Worker:
         assert attempt
         state = states.FAILURE if after is None else states.RETRY
         _, stored, traceback = attempt.last if attempt.last and attempt.last[0] == state else (state, error, traceback)
-        failure, fits = _failure.describe(error, _values.pack(backend.encode_result(stored, state), backend.serializer), traceback)
+        failure, fits = _failure.describe(
+            error, _values.pack(backend.encode_result(stored, state), backend.serializer), traceback
+        )
         if not fits:
             with contextlib.suppress(_host.HostError):  # it contains a secret, so callers receive the masked message
                 backend.publish(attempt.id, stored, state, traceback)
@@ -286,7 +318,12 @@ class Worker:
     def call_errback(self, call: Form) -> None:
         """Calls an errback of a graph as Celery does: with the request, the exception and the traceback, or only with the id."""
         failed, errback, id = call["args"]
-        ended = self._details(failed["id"]) or {"id": failed["id"], "client_id": id, "state": "failure", "error": failed["error"]}
+        ended = self._details(failed["id"]) or {
+            "id": failed["id"],
+            "client_id": id,
+            "state": "failure",
+            "error": failed["error"],
+        }
         chord = _place.chord_between(ended, call["id"])
         if ended["state"] == "revoked" and not chord:  # Celery calls errbacks only for failures
             return
@@ -300,17 +337,25 @@ class Worker:
                 args, kwargs = arguments_of(self.app, found)
                 request.update(args=args if chord.is_immutable else args[1:], kwargs=kwargs, task=found.get("task"))
         else:
-            ended.update((name, failed[name]) for name in ("args", "kwargs") if failed.get(name) is not None)  # these are not redacted
-            request = self._request(failed["task"], {**ended, "root": call.get("root"), "retries": max(ended.get("attempt", 1) - 1, 0)})
+            ended.update(
+                (name, failed[name]) for name in ("args", "kwargs") if failed.get(name) is not None
+            )  # these are not redacted
+            request = self._request(
+                failed["task"], {**ended, "root": call.get("root"), "retries": max(ended.get("attempt", 1) - 1, 0)}
+            )
         errbacks = _values.unpack([errback], self._accept)
-        self.backend.mark_as_failure(request["id"], error, traceback, Context(request, errbacks=errbacks), store_result=False)
+        self.backend.mark_as_failure(
+            request["id"], error, traceback, Context(request, errbacks=errbacks), store_result=False
+        )
 
     def _details(self, id: str) -> Form | None:
         """Returns a task, unless its arguments are too large to read it. Its errbacks must run all the same."""
         try:
             return _server.find(self.app, _server.path(id))
         except _host.HostError as e:
-            logging.getLogger("windrow").warning("the errback's request and exception lack the details of task %s: %s", id, e.args[-1])
+            logging.getLogger("windrow").warning(
+                "the errback's request and exception lack the details of task %s: %s", id, e.args[-1]
+            )
             return None
 
     def report_end(self, call: Form) -> None:
@@ -319,15 +364,21 @@ class Worker:
         ended = _server.task(self.app, given["id"])
         if "id" not in ended:
             return
-        task = self.tasks[ended["task"].removeprefix(ended["module"] + ".") if ended["task"] not in self.tasks else ended["task"]]
-        ended.update((name, given[name]) for name in ("args", "kwargs") if given.get(name) is not None)  # these are not redacted
+        task = self.tasks[
+            ended["task"].removeprefix(ended["module"] + ".") if ended["task"] not in self.tasks else ended["task"]
+        ]
+        ended.update(
+            (name, given[name]) for name in ("args", "kwargs") if given.get(name) is not None
+        )  # these are not redacted
         request = Context(self._request(task.name, ended), called_directly=False)
         assert _attempt.current
         _attempt.current.continues_canvas = True
         if (kind := given["error"]["type"]) in ("revoked", "terminated"):
             _report_revocation(task, request, kind)
         else:
-            _report_failure(task, request, self.backend.wait_for(given["id"])["result"], call_handlers=kind == "timeout")
+            _report_failure(
+                task, request, self.backend.wait_for(given["id"])["result"], call_handlers=kind == "timeout"
+            )
 
 
 def check_before_success(tracer: Any) -> None:
@@ -336,7 +387,9 @@ def check_before_success(tracer: Any) -> None:
     Celery has no hook between a task's return and these. A tracer of the project's own stays as it is.
     """
     tracer = inspect.unwrap(tracer)
-    if not inspect.isfunction(tracer) or not (cell := dict(zip(tracer.__code__.co_freevars, tracer.__closure__ or ())).get("fun")):
+    if not inspect.isfunction(tracer) or not (
+        cell := dict(zip(tracer.__code__.co_freevars, tracer.__closure__ or ())).get("fun")
+    ):
         return
     function = cell.cell_contents
 
@@ -372,7 +425,9 @@ def _report_revocation(task: Any, request: Any, reason: str) -> None:
     """Follows Request._announce_revoked of Celery."""
     task.backend.mark_as_revoked(request.id, reason, request=request, store_result=_stores_errors(task, request))
     terminated = reason == "terminated"
-    signals.task_revoked.send(task, request=request, terminated=terminated, signum=15 if terminated else None, expired=reason == "expired")
+    signals.task_revoked.send(
+        task, request=request, terminated=terminated, signum=15 if terminated else None, expired=reason == "expired"
+    )
 
 
 def _report_failure(task: Any, request: Any, error: BaseException, call_handlers: bool) -> None:
@@ -386,5 +441,11 @@ def _report_failure(task: Any, request: Any, error: BaseException, call_handlers
         task.on_failure(error, request.id, request.args, request.kwargs, info)
         task.after_return(states.FAILURE, error, request.id, request.args, request.kwargs, None)
     signals.task_failure.send(
-        task, task_id=request.id, exception=error, args=request.args, kwargs=request.kwargs, traceback=error.__traceback__, einfo=info
+        task,
+        task_id=request.id,
+        exception=error,
+        args=request.args,
+        kwargs=request.kwargs,
+        traceback=error.__traceback__,
+        einfo=info,
     )

@@ -46,7 +46,9 @@ class AsyncClient:
     async def __aenter__(self) -> AsyncClient:
         return self
 
-    async def __aexit__(self, _: type[BaseException] | None, e: BaseException | None, trace: TracebackType | None) -> None:
+    async def __aexit__(
+        self, _: type[BaseException] | None, e: BaseException | None, trace: TracebackType | None
+    ) -> None:
         self.close()
 
     def close(self) -> None:
@@ -72,7 +74,9 @@ class AsyncClient:
         """Submits a call and returns the result of the task. Without success, it raises RunError."""
         return await self._transport.run(_plans.run(self._cluster, call, idempotency_key))
 
-    async def submit_batch(self, calls: Iterable[api.Call | CanvasForm], *, idempotency_key: str | None = None) -> list[str]:
+    async def submit_batch(
+        self, calls: Iterable[api.Call | CanvasForm], *, idempotency_key: str | None = None
+    ) -> list[str]:
         """Submits many calls and returns the ids of their tasks, in the same order.
 
         Up to 10,000 calls are accepted as a whole or not at all. If a later batch of a longer list fails, it raises
@@ -156,7 +160,9 @@ class AsyncClient:
 
     async def signal_task(self, id: str, name: str, value: Any = None) -> api.Submitted:
         """Sends a signal with any JSON value to a task. Without one, it receives True."""
-        return await self._transport.run(post(self._cluster, path("tasks", id, "signals", name), True if value is None else value))
+        return await self._transport.run(
+            post(self._cluster, path("tasks", id, "signals", name), True if value is None else value)
+        )
 
     async def revoke_all(self, which: api.RevokeMany) -> int:
         """Revokes all tasks that match, and returns their number. With a limit it sends one request, else as many as needed."""
@@ -208,14 +214,20 @@ class AsyncClient:
 
     async def answer_node(self, id: str, node: str, user: str, answer: Any) -> api.Started:
         """Answers the approval that a step waits for. If it has assignees, ``user`` must be one of them."""
-        return await self._transport.run(post(self._cluster, path("runs", id, "tasks", node, "answer"), answer, user=user))
+        return await self._transport.run(
+            post(self._cluster, path("runs", id, "tasks", node, "answer"), answer, user=user)
+        )
 
-    async def approve_node(self, id: str, node: str, user: str = "", fields: dict[str, Any] | None = None) -> api.Started:
+    async def approve_node(
+        self, id: str, node: str, user: str = "", fields: dict[str, Any] | None = None
+    ) -> api.Started:
         """Approves the approval that a step waits for. ``fields`` has the other fields of its form. ``user`` is as in answer_node."""
         where = path("runs", id, "tasks", node, "answer")
         return await self._transport.run(post(self._cluster, where, fields, user=user, query={"approved": "true"}))
 
-    async def reject_node(self, id: str, node: str, user: str = "", fields: dict[str, Any] | None = None) -> api.Started:
+    async def reject_node(
+        self, id: str, node: str, user: str = "", fields: dict[str, Any] | None = None
+    ) -> api.Started:
         """Rejects an approval, like approve_node. If its form has no field ``approved``, this skips the step."""
         where = path("runs", id, "tasks", node, "answer")
         return await self._transport.run(post(self._cluster, where, fields, user=user, query={"approved": "false"}))

@@ -160,7 +160,9 @@ class Client:
 
     def signal_task(self, id: str, name: str, value: Any = None) -> api.Submitted:
         """Sends a signal with any JSON value to a task. Without one, it receives True."""
-        return self._transport.run(post(self._cluster, path("tasks", id, "signals", name), True if value is None else value))
+        return self._transport.run(
+            post(self._cluster, path("tasks", id, "signals", name), True if value is None else value)
+        )
 
     def revoke_all(self, which: api.RevokeMany) -> int:
         """Revokes all tasks that match, and returns their number. With a limit it sends one request, else as many as needed."""

@@ -63,7 +63,9 @@ class Response:
         """Adds the next bytes of the connection. No bytes mean that it has ended."""
         if not data:
             if self._left is not None:
-                raise ConnectionError("the response was cut off" if self.status else "the server has closed the connection")
+                raise ConnectionError(
+                    "the response was cut off" if self.status else "the server has closed the connection"
+                )
             self.has_ended = True
             return
         self._received += data

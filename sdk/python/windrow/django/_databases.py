@@ -24,7 +24,9 @@ faults: list[str] = []
 _AWS = "aws"  # the hosts of AWS depend on the bucket and the region
 _WARM_LANGUAGES = 5  # with more, reading all would slow down each upload
 _WARM_MODELS = 10  # after which the interpreter has adapted the code of queries
-_NO_FILES = "tasks cannot use the SQLite file of DATABASES[{!r}], because each runs in its own sandbox: use PostgreSQL or MySQL"
+_NO_FILES = (
+    "tasks cannot use the SQLite file of DATABASES[{!r}], because each runs in its own sandbox: use PostgreSQL or MySQL"
+)
 
 
 def install_drivers() -> None:
@@ -61,7 +63,9 @@ def prepare() -> None:
             continue
         host = settings.get("HOST") or ""
         if not host or host.startswith("/"):
-            without_host.append(f"DATABASES[{alias!r}] has no HOST: set it to the host name of your database, or to the name of a connection")
+            without_host.append(
+                f"DATABASES[{alias!r}] has no HOST: set it to the host name of your database, or to the name of a connection"
+            )
         elif host not in hosts:
             hosts.append(host)
         settings.get("OPTIONS", {}).pop("pool", None)  # it needs threads, and the servers keep connections open
@@ -75,7 +79,9 @@ def _services() -> Iterator[str]:
     from django.conf import settings
 
     backends = [str(each.get("BACKEND")) for each in (*_mailers(), *settings.STORAGES.values())]
-    buckets = [getattr(settings, name) for name in dir(settings) if name.startswith("AWS_") and name.endswith("BUCKET_NAME")]
+    buckets = [
+        getattr(settings, name) for name in dir(settings) if name.startswith("AWS_") and name.endswith("BUCKET_NAME")
+    ]
     if any(buckets) or any(re.search(r"s3|django_ses|amazon_ses", backend, re.IGNORECASE) for backend in backends):
         yield _AWS
     yield from filter(None, (mailer.get("OPTIONS", {}).get("host") for mailer in _mailers()))

@@ -35,7 +35,17 @@ def guard() -> None:
 
     scratch = tempfile.gettempdir()
     before = set(os.listdir(scratch))
-    for name in ("_save", "_open", "exists", "delete", "listdir", "size", "get_accessed_time", "get_created_time", "get_modified_time"):
+    for name in (
+        "_save",
+        "_open",
+        "exists",
+        "delete",
+        "listdir",
+        "size",
+        "get_accessed_time",
+        "get_created_time",
+        "get_modified_time",
+    ):
         setattr(FileSystemStorage, name, _guarded(getattr(FileSystemStorage, name), scratch, before))
     root = os.path.abspath(settings.MEDIA_ROOT)
     if root not in (scratch, os.getcwd(), os.sep):
@@ -43,7 +53,9 @@ def guard() -> None:
     if os.path.exists(_STATIC):
         _guard_static()
     _is_default_local = settings.STORAGES.get("default", {}).get("BACKEND", "").endswith(".FileSystemStorage")
-    for field in (field for model in apps.get_models() for field in model._meta.concrete_fields if "storage" in vars(field)):
+    for field in (
+        field for model in apps.get_models() for field in model._meta.concrete_fields if "storage" in vars(field)
+    ):
         kind = type(field.storage)
         if issubclass(kind, FileSystemStorage) or (kind.__name__ == "DefaultStorage" and _is_default_local):
             _local_fields.add(field.name)
@@ -60,9 +72,17 @@ def _guarded(method: Any, scratch: str, before: set[str]) -> Any:
     def guarded(self: Any, name: Any, *args: Any, **options: Any) -> Any:
         if _unavailable.in_attempt:
             top = os.path.relpath(self.location, scratch).partition(os.sep)[0]
-            is_temporary = top not in (".", "..", *before) and os.path.isdir(os.path.join(scratch, top))  # the task has created it
-            is_static = os.path.basename(self.location) == "static" or hasattr(self, "post_process") or "Static" in type(self).__name__
-            writes = changes or (method.__name__ == "_open" and set(options.get("mode", args[0] if args else "")) & set("wax+"))
+            is_temporary = top not in (".", "..", *before) and os.path.isdir(
+                os.path.join(scratch, top)
+            )  # the task has created it
+            is_static = (
+                os.path.basename(self.location) == "static"
+                or hasattr(self, "post_process")
+                or "Static" in type(self).__name__
+            )
+            writes = changes or (
+                method.__name__ == "_open" and set(options.get("mode", args[0] if args else "")) & set("wax+")
+            )
             if not is_temporary and (writes or not (is_static or os.path.exists(self.path(name)))):
                 _fail(f"{name} is in a FileSystemStorage, but {_ADVICE}")
             if is_static and method.__name__ == "_open":
@@ -107,18 +127,28 @@ def _check_static(name: str) -> None:
     with open(_STATIC, encoding="utf-8") as file:
         for path in file.read().splitlines():
             if path.endswith(f"/{name}"):
-                _fail(f"the static file {path} was not uploaded: list it as include in [tool.windrow] of pyproject.toml")
+                _fail(
+                    f"the static file {path} was not uploaded: list it as include in [tool.windrow] of pyproject.toml"
+                )
 
 
 def faults(function: types.FunctionType) -> Iterator[tuple[int, str]]:
     """Yields the first line of a function that uses such files."""
     for code in _reachable.codes(function.__code__):
         names = _NAMES if _is_default_local else _NAMES - {"default_storage", "ContentFile"}
-        if names.isdisjoint(code.co_names) and (_local_fields.isdisjoint(code.co_names) or _METHODS.isdisjoint(code.co_names)):
+        if names.isdisjoint(code.co_names) and (
+            _local_fields.isdisjoint(code.co_names) or _METHODS.isdisjoint(code.co_names)
+        ):
             continue
-        steps = [step for step in dis.get_instructions(code) if step.opname in ("LOAD_GLOBAL", "LOAD_ATTR", "LOAD_METHOD", "LOAD_FAST", "IMPORT_FROM")]
+        steps = [
+            step
+            for step in dis.get_instructions(code)
+            if step.opname in ("LOAD_GLOBAL", "LOAD_ATTR", "LOAD_METHOD", "LOAD_FAST", "IMPORT_FROM")
+        ]
         for step, after in zip(steps, [*steps[1:], steps[0]]):
-            is_field = step.opname == after.opname == "LOAD_ATTR" and step.argval in _local_fields and after.argval in _METHODS
+            is_field = (
+                step.opname == after.opname == "LOAD_ATTR" and step.argval in _local_fields and after.argval in _METHODS
+            )
             if is_field or step.argval in names:
                 yield getattr(getattr(step, "positions", None), "lineno", None) or code.co_firstlineno, _ADVICE
                 return

@@ -25,10 +25,14 @@ def run_checks() -> list[Any]:
         try:
             check(app_configs=None, databases=None)
         except Exception as e:
-            if isinstance(e, ImportError) or any(frame.f_code.co_name == "<module>" for frame, _ in traceback.walk_tb(e.__traceback__)):
+            if isinstance(e, ImportError) or any(
+                frame.f_code.co_name == "<module>" for frame, _ in traceback.walk_tb(e.__traceback__)
+            ):
                 raise
             if place := _traceback.place(e.__traceback__):  # it can have ended before an import
-                warnings.append(f"{place}: a system check of Django has failed, and is ignored: {type(e).__name__}: {str(e)[:200]}")
+                warnings.append(
+                    f"{place}: a system check of Django has failed, and is ignored: {type(e).__name__}: {str(e)[:200]}"
+                )
     return []
 
 

@@ -143,8 +143,12 @@ class Node(Explained):
         if unknown:
             raise _options.unknown(min(unknown), inspect.getfullargspec(Node.__init__).kwonlyargs, "testing.Node")
         for option, fakes in (("http", http or {}), ("tasks", tasks or {})):
-            if not isinstance(fakes, Mapping) or not all(isinstance(k, str) and not {"/", ":"} & set(k) and callable(v) for k, v in fakes.items()):
-                raise TypeError(f'{option} needs a function for each name, without a scheme or port, such as {{"name": lambda given: …}}')
+            if not isinstance(fakes, Mapping) or not all(
+                isinstance(k, str) and not {"/", ":"} & set(k) and callable(v) for k, v in fakes.items()
+            ):
+                raise TypeError(
+                    f'{option} needs a function for each name, without a scheme or port, such as {{"name": lambda given: …}}'
+                )
         if any(callable(result) or isinstance(result, BaseException) for result in (steps or {}).values()):
             raise TypeError("steps needs results: to compute one or to fail, pass a function in tasks")
         if not all(isinstance(signal, (tuple, list)) and len(signal) == 3 for signal in signals):
@@ -152,7 +156,12 @@ class Node(Explained):
         self.signals, self.revoke_after = signals, revoke_after
         self.steps, self.logical_date, self.data_interval, self.debug = steps or {}, logical_date, data_interval, debug
         self._states: dict[str, dict[str, Any]] = {}  # of the tasks that other tasks and workflows have started
-        self.attempt, self.checkpoint, self.timeout, self.task_id = attempt, checkpoint, _duration.seconds(timeout), task_id
+        self.attempt, self.checkpoint, self.timeout, self.task_id = (
+            attempt,
+            checkpoint,
+            _duration.seconds(timeout),
+            task_id,
+        )
         self.http, self.tasks, self.echo = http or {}, tasks or {}, echo
         self.connections, self.events = connections or {}, events or {}
         self.secrets, self.variables = secrets or {}, variables or {}
@@ -187,7 +196,10 @@ class Node(Explained):
         if self.steps and (unknown := self.steps.keys() - (names := _workflow.step_names(task))):
             raise LookupError(f"{task!r} has no step {min(unknown)}: its steps are {', '.join(sorted(names))}")
         date = _with_zone(self.logical_date or datetime.datetime.now(datetime.timezone.utc), task.timezone)
-        interval = self.data_interval and (_with_zone(self.data_interval[0], task.timezone), _with_zone(self.data_interval[1], task.timezone))
+        interval = self.data_interval and (
+            _with_zone(self.data_interval[0], task.timezone),
+            _with_zone(self.data_interval[1], task.timezone),
+        )
         call = functools.partial(self._call, getattr(task.function, "__module__", ""))
         settings = _workflow.Settings(call, self.steps, self.variables, date, interval)
         return _workflow.Run(task, _json.decoded(task._named(args, kwargs)), settings).run()
@@ -199,7 +211,11 @@ class Node(Explained):
     def _run(self, task: Task[Any, Any], arguments: dict[str, Any]) -> Outcome:
         host = _Host(self, task)
         call = {"task": task.name, "id": self.task_id, "attempt": self.attempt, "memory": 128 << 20, **arguments}
-        call |= {name: task.defaults[name] for name in ("queue", "priority", "labels") if name in task.defaults and name not in call}
+        call |= {
+            name: task.defaults[name]
+            for name in ("queue", "priority", "labels")
+            if name in task.defaults and name not in call
+        }
         if "labels" in arguments:
             call["labels"] = {**task.defaults.get("labels", {}), **arguments["labels"]}
         call["deadline"] = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.timeout)
@@ -229,10 +245,18 @@ class Node(Explained):
         return ""
 
     def _answer(self, host: str, method: str, path: str, headers: dict[str, str], body: bytes) -> _http.Response:
-        answer = self.http[host](Request(method, path, {name.title(): value for name, value in headers.items()}, body, host))
+        answer = self.http[host](
+            Request(method, path, {name.title(): value for name, value in headers.items()}, body, host)
+        )
         if isinstance(answer, tuple):
-            raise TypeError(f"the function for {host} has returned a tuple: use testing.response(status, body), or a list")
-        return answer if isinstance(answer, _http.Response) else response(200, answer if isinstance(answer, bytes) else _json.encode(answer))
+            raise TypeError(
+                f"the function for {host} has returned a tuple: use testing.response(status, body), or a list"
+            )
+        return (
+            answer
+            if isinstance(answer, _http.Response)
+            else response(200, answer if isinstance(answer, bytes) else _json.encode(answer))
+        )
 
     def _call(self, module: str, name: str, arguments: dict[str, Any]) -> Any:
         """Runs a child task or a step that a Python module has started."""
@@ -241,7 +265,9 @@ class Node(Explained):
             node.attempt, node.checkpoint, node.state = 1, None, self._states.setdefault(name, {})
             node.signals, node.revoke_after = (), None
             task = _find(find_task(name[1:], module) or name)
-            if self.tasks and (fake := self.tasks.get(task.name) or self.tasks.get(_form.complete({"task": task.full_name})["task"])):
+            if self.tasks and (
+                fake := self.tasks.get(task.name) or self.tasks.get(_form.complete({"task": task.full_name})["task"])
+            ):
                 task = copy.copy(task)
                 task.signature, task.function, task.is_async = task.signature, fake, inspect.iscoroutinefunction(fake)
             outcome = node._run(task, arguments)
@@ -299,7 +325,9 @@ class Request(Explained):
         return json.loads(self.body)
 
 
-def response(status: int = 200, body: Any = b"", headers: Mapping[str, str] | None = None, *, json: Any = None) -> _http.Response:
+def response(
+    status: int = 200, body: Any = b"", headers: Mapping[str, str] | None = None, *, json: Any = None
+) -> _http.Response:
     """Returns a response of an external system. A body that is not bytes or a text is sent as JSON."""
     if not isinstance(status, int):
         raise TypeError("the status comes first, as in testing.response(200, body)")
@@ -321,7 +349,9 @@ class _Host:
         self.waits: dict[str, Any] | None = None
         self.is_revoked = False
         self.now = 0.0  # seconds that the task has waited
-        self.signals = sorted(((_duration.seconds(at), name, value) for at, name, value in node.signals), key=lambda signal: signal[0])
+        self.signals = sorted(
+            ((_duration.seconds(at), name, value) for at, name, value in node.signals), key=lambda signal: signal[0]
+        )
         self.mistake: Exception | None = None  # of the test itself
         self.outcome.state, self.outcome.shared_state = node.state, node.shared_state
         self.changes: dict[tuple[bool, str], bytes | None] = {}  # None if the key is deleted, otherwise its JSON
@@ -407,13 +437,21 @@ class _Host:
         limit = _duration.seconds(request["after"]) if "after" in request else None
         self.outcome.waits.append(limit)
         self.finish()
-        resume: dict[str, Any] = {"runs": [self.ended.get(id, {"id": id, "state": "unknown"}) for id in request["runs"]]}
+        resume: dict[str, Any] = {
+            "runs": [self.ended.get(id, {"id": id, "state": "unknown"}) for id in request["runs"]]
+        }
         signal = next((signal for signal in self.signals if signal[1] in request["signals"]), (math.inf, "", None))
-        revoke = math.inf if self.node.revoke_after is None or request["cancelled"] else _duration.seconds(self.node.revoke_after)
+        revoke = (
+            math.inf
+            if self.node.revoke_after is None or request["cancelled"]
+            else _duration.seconds(self.node.revoke_after)
+        )
         if not request["runs"]:
             self.now = max(self.now, min(signal[0], revoke, math.inf if limit is None else self.now + limit))
         if self.now == math.inf or len(self.outcome.waits) > _MAX_WAITS:
-            raise LookupError(f'task {self.task.name} would wait for ever: pass testing.Node(signals=[("1h", NAME, CONTENT)]) or revoke_after')
+            raise LookupError(
+                f'task {self.task.name} would wait for ever: pass testing.Node(signals=[("1h", NAME, CONTENT)]) or revoke_after'
+            )
         if revoke <= self.now:
             resume["cancelled"] = self.is_revoked = True
         elif signal[0] <= self.now:
@@ -421,7 +459,9 @@ class _Host:
             resume["signal"] = {"name": signal[1], "value": signal[2]}
         self.end, self.knows = time.monotonic() + self.node.timeout, False
         deadline = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self.node.timeout)
-        return _json.encode({"attempt": self.node.attempt + len(self.outcome.waits), "deadline": deadline, "resume": resume})
+        return _json.encode(
+            {"attempt": self.node.attempt + len(self.outcome.waits), "deadline": deadline, "resume": resume}
+        )
 
     def _describe(self, name: str) -> bytes:
         if name in self.node.connections:
@@ -432,9 +472,13 @@ class _Host:
 
     def _secret(self, name: str) -> bytes:
         if f"secret:{name}" not in self.task.capabilities:
-            raise _host.HostError(_host.REFUSED, f'the task does not name secret "{name}": add secrets=["{name}"] to it')
+            raise _host.HostError(
+                _host.REFUSED, f'the task does not name secret "{name}": add secrets=["{name}"] to it'
+            )
         if name not in self.node.secrets:
-            where = "on this machine" if self.node.debug else f'in this test: pass testing.Node(secrets={{"{name}": …}})'
+            where = (
+                "on this machine" if self.node.debug else f'in this test: pass testing.Node(secrets={{"{name}": …}})'
+            )
             raise _host.HostError(_host.REFUSED, f"no secret {name} {where}")
         return self.node.secrets[name].encode()
 
@@ -474,7 +518,9 @@ class _Host:
         line, _, body = data.partition(b"\n")
         head = json.loads(line)
         if head["connection"] not in self.node.http:
-            where = "on this machine" if self.node.echo else "in this test: pass testing.Node(http=…)"  # the command line has its own advice
+            where = (
+                "on this machine" if self.node.echo else "in this test: pass testing.Node(http=…)"
+            )  # the command line has its own advice
             raise _host.HostError(_host.REFUSED, f"no connection {head['connection']} {where}")
         answer = self.answer(head["connection"], head["method"], head["path"], head["headers"], body)
         return _json.encode({"status": answer.status_code, "headers": answer.headers}) + b"\n" + answer.content

@@ -40,7 +40,9 @@ def _requests(requests: Any, hosts: Container[str], answer: Answer) -> Iterator[
         parts = [body] if isinstance(body, (str, bytes)) else body
         body = b"".join(part.encode() if isinstance(part, str) else part for part in parts)
         got = answer(host, request.method, request.path_url, dict(request.headers), body)
-        raw = requests.packages.urllib3.HTTPResponse(io.BytesIO(got.content), got.headers, got.status_code, preload_content=False)
+        raw = requests.packages.urllib3.HTTPResponse(
+            io.BytesIO(got.content), got.headers, got.status_code, preload_content=False
+        )
         raw.reason = http.client.responses.get(got.status_code, "")
         return self.build_response(request, raw)
 

@@ -68,7 +68,9 @@ def _run(canvas: dict[str, Any], call: Call, previous: Any) -> Any:
         return _all([(canvas["map"]["task"], item) for item in canvas["map"]["items"]], call)
     many = canvas.get("starmap") or canvas["chunks"]
     task = many["task"]
-    return _all([({**task, "args": [*item, *task.get("args", ())]}, _NOTHING) for item in many["items"]], call, many.get("size"))
+    return _all(
+        [({**task, "args": [*item, *task.get("args", ())]}, _NOTHING) for item in many["items"]], call, many.get("size")
+    )
 
 
 def _skip(name: str, arguments: dict[str, Any]) -> Any:

@@ -30,7 +30,9 @@ def unsupported(what: str) -> NotImplementedError:
     return NotImplementedError(f"{what} works only on a node: test this workflow with windrow workflow run")
 
 
-_TOKEN = re.compile(r"""\s*("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\d+(?:\.\d+)?(?:e[+-]?\d+)?|\w+|&&|\|\||[=!<>]=|\S|$)""")
+_TOKEN = re.compile(
+    r"""\s*("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\d+(?:\.\d+)?(?:e[+-]?\d+)?|\w+|&&|\|\||[=!<>]=|\S|$)"""
+)
 _LEVELS = [("||",), ("&&",), ("==", "!=", "<", "<=", ">", ">=", "in"), ("+", "-"), ("*", "/", "%")]
 _CONSTANTS = {"true": True, "false": False, "null": None}
 
@@ -287,7 +289,9 @@ _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "format(str, list)": _format,
     "double(int)": float,
     "double(float)": float,
-    "duration(str)": lambda text: datetime.timedelta(seconds=_duration.seconds(text.lstrip("-")) * (-1 if text[0] == "-" else 1)),
+    "duration(str)": lambda text: datetime.timedelta(
+        seconds=_duration.seconds(text.lstrip("-")) * (-1 if text[0] == "-" else 1)
+    ),
     "timestamp(str)": _timestamp,
     "timestamp(datetime)": lambda time: time,
     "strftime(datetime, str)": _strftime,
@@ -308,8 +312,14 @@ def _call(name: str, parts: list[Tree], names: dict[str, Any]) -> Any:
         return evaluate(parts[0], names)
     if name == "encode" and parts[0] == ("name", "json"):
         return _json.encode(plain(evaluate(parts[1], names))).decode()
-    if name == "replace" and parts[0] == ("name", "regex") and tuple(part[1] for part in parts[2:]) in _values.THOUSANDS:
-        return re.sub(parts[2][1], parts[3][1], evaluate(parts[1], names))  # other patterns can mean something else in Python
+    if (
+        name == "replace"
+        and parts[0] == ("name", "regex")
+        and tuple(part[1] for part in parts[2:]) in _values.THOUSANDS
+    ):
+        return re.sub(
+            parts[2][1], parts[3][1], evaluate(parts[1], names)
+        )  # other patterns can mean something else in Python
     values = [evaluate(part, names) for part in parts]
     signature = f"{name}({', '.join(type(value).__name__ for value in values)})"
     if signature not in _FUNCTIONS:

@@ -32,7 +32,9 @@ class Graph:
                 self.upstream[name].update(last)
 
     def _groups_of(self, name: str) -> set[str]:
-        return set(groups_around(self._steps[name].get("group", "") if name in self._steps else name.rpartition(".")[0]))
+        return set(
+            groups_around(self._steps[name].get("group", "") if name in self._steps else name.rpartition(".")[0])
+        )
 
     def _members(self, name: str) -> set[str]:
         return {name} if name in self._steps else {step for step in self._steps if name in self._groups_of(step)}

@@ -69,7 +69,9 @@ class _Ended(Exception):
     """Ends a step without success."""
 
     def __init__(self, type: str, message: str, result: Any = None) -> None:
-        self.step = StepOutcome("skipped" if type == "skipped" else "failure", result, {"type": type, "message": message})
+        self.step = StepOutcome(
+            "skipped" if type == "skipped" else "failure", result, {"type": type, "message": message}
+        )
 
 
 @dataclasses.dataclass
@@ -88,7 +90,9 @@ class _RunValues(dict[str, Any]):
 
     def __missing__(self, key: str) -> Any:
         if key.startswith("data_interval"):
-            raise NotImplementedError("the data interval comes from the schedule: pass testing.Node(data_interval=(start, end))")
+            raise NotImplementedError(
+                "the data interval comes from the schedule: pass testing.Node(data_interval=(start, end))"
+            )
         raise KeyError(key)
 
 
@@ -106,13 +110,19 @@ class Run:
             _signature.of(workflow.function, workflow.name, "workflow").bind({"kwargs": params})
         schema, params = self.definition.get("params", {}), _json.decoded(params)
         _fill(params, schema, schema.get("$defs", {}))
-        run = _RunValues(id=RUN_ID, workflow=workflow.name, type=type, version=1, state="running", is_latest=True, events=[])
+        run = _RunValues(
+            id=RUN_ID, workflow=workflow.name, type=type, version=1, state="running", is_latest=True, events=[]
+        )
         run["logical_date"] = settings.logical_date
-        if interval := settings.data_interval or (None if "schedule" in self.definition else (settings.logical_date,) * 2):
+        if interval := settings.data_interval or (
+            None if "schedule" in self.definition else (settings.logical_date,) * 2
+        ):
             run["data_interval_start"], run["data_interval_end"] = interval
         self.names: dict[str, Any] = {"params": json.loads(json.dumps(params, sort_keys=True)), "run": run, "tasks": {}}
         self.names["vars"] = _json.decoded(dict(settings.variables))
-        self.graph = _graph.Graph(self.definition, {name: _uses(step) for name, step in self.definition["tasks"].items()})
+        self.graph = _graph.Graph(
+            self.definition, {name: _uses(step) for name, step in self.definition["tasks"].items()}
+        )
         self.skipped: set[str] = set()
         self.around: list[dict[str, Any]] = []  # the current step, its groups and the defaults
         self.hints = workflow._hints
@@ -126,14 +136,19 @@ class Run:
         deciding = order if self.definition.get("run_state") == "any_failed" else last
         failed = any(outcome.steps[name].state in ("failure", "upstream_failed") for name in deciding)
         outcome.state = "failed" if failed else "success"
-        outcome.error = next((step.error for step in outcome.steps.values() if failed and step.state == "failure"), None)
+        outcome.error = next(
+            (step.error for step in outcome.steps.values() if failed and step.state == "failure"), None
+        )
         results = {name: outcome.steps[name].result for name in last}
         outcome._result = results[last[0]] if len(last) == 1 else results
         date = plain(self.settings.logical_date)
         summary = {"run": RUN_ID, "workflow": self.definition["name"], "state": outcome.state, "error": outcome.error}
         kind = "on_failure" if failed else "on_success"
         for i, callback in enumerate(self.definition.get(kind, ())):
-            call = {"task": callback["task"], **{k: v for k, v in self.arguments(callback).items() if v or k == "input"}}
+            call = {
+                "task": callback["task"],
+                **{k: v for k, v in self.arguments(callback).items() if v or k == "input"},
+            }
             try:
                 result = _eager.run(call, self.settings.call, {**summary, "logical_date": date, "created_at": date})
                 outcome.steps[f"{kind}-{i}"] = StepOutcome("success", result)
@@ -145,19 +160,29 @@ class Run:
         for option in step.keys() & {"setup", "teardown_of", "link", "link_error"}:
             raise unsupported(f"{option} of step {name}")
         groups = self.definition.get("groups", {})
-        around = self.around = [step, *(groups[path] for path in _graph.groups_around(step.get("group", ""))), self.definition.get("defaults", {})]
+        around = self.around = [
+            step,
+            *(groups[path] for path in _graph.groups_around(step.get("group", ""))),
+            self.definition.get("defaults", {}),
+        ]
         rule = next((options["trigger_rule"] for options in around if "trigger_rule" in options), "all_success")
         states = [self.outcome.steps[other].state for other in self.graph.upstream[name]]
         if name in self.skipped:
             return _Ended("skipped", "not chosen").step
         if state := _graph.refusal(rule, states):
-            return StepOutcome(state, None, None if state == "skipped" else {"type": "dependency", "message": "not run because a task failed"})
+            return StepOutcome(
+                state,
+                None,
+                None if state == "skipped" else {"type": "dependency", "message": "not run because a task failed"},
+            )
         if rule == "all_success" and any(self.ignores_rejection(name, other) for other in self.graph.upstream[name]):
             return _Ended("skipped", "the approval was rejected").step
         try:
             if "when" in step and not holds(parse(step["when"]), self.names):
                 return _Ended("skipped", f"when: {step['when']} is false").step
-            result = _json.decoded(self.settings.steps[name]) if name in self.settings.steps else self.result_of(name, step)
+            result = (
+                _json.decoded(self.settings.steps[name]) if name in self.settings.steps else self.result_of(name, step)
+            )
             if "approve" in step and isinstance(result, bool) and self.hints[name] is not bool:
                 result = {"approved": result}
             if form := step.get("approve", {}).get("form"):
@@ -193,17 +218,25 @@ class Run:
             return self.poll(step["sensor"])
         if "task" in step or "workflow" in step:
             return self.call(step)
-        raise LookupError(f'step {name} waits for something outside: pass its result, as in testing.Node(steps={{"{name}": …}})')
+        raise LookupError(
+            f'step {name} waits for something outside: pass its result, as in testing.Node(steps={{"{name}": …}})'
+        )
 
     def arguments(self, call: dict[str, Any], **names: Any) -> dict[str, Any]:
-        return {key: plain(evaluate(parse_template(call[key]), {**self.names, **names})) for key in _ARGUMENTS if key in call}
+        return {
+            key: plain(evaluate(parse_template(call[key]), {**self.names, **names}))
+            for key in _ARGUMENTS
+            if key in call
+        }
 
     def call(self, call: dict[str, Any], given: dict[str, Any] | None = None, **names: Any) -> Any:
         """Runs a task or a child workflow. A task without arguments receives ``given``."""
         if "workflow" in call:
             child = call["workflow"]
             if child["name"] not in workflows:
-                raise LookupError(f"there is no workflow {child['name']} in this test: pass the result of its step in steps")
+                raise LookupError(
+                    f"there is no workflow {child['name']} in this test: pass the result of its step in steps"
+                )
             params = plain(evaluate(parse_template(child.get("params", {})), {**self.names, **names}))
             outcome = Run(workflows[child["name"]], params, self.settings, "child").run()
             if outcome.state != "success":
@@ -248,12 +281,16 @@ class Run:
         """Checks as often as the timeout allows, without the pauses."""
         polls = _MAX_POLLS
         if "timeout" in sensor:
-            polls = min(polls, 1 + int(-(-_duration.seconds(sensor["timeout"]) // _duration.seconds(sensor.get("every", "1m")))))
+            polls = min(
+                polls, 1 + int(-(-_duration.seconds(sensor["timeout"]) // _duration.seconds(sensor.get("every", "1m"))))
+            )
         for _ in range(polls):
             if result := self.call(sensor["poll"]):
                 return result
         if "timeout" not in sensor:
-            raise AssertionError(f"the sensor {sensor['poll']['task']} has no timeout, and still waits after {polls} checks")
+            raise AssertionError(
+                f"the sensor {sensor['poll']['task']} has no timeout, and still waits after {polls} checks"
+            )
         raise _Ended("skipped" if sensor.get("soft_fail") else "timeout", "the condition was not met")
 
     def ignores_rejection(self, name: str, approval: str) -> bool:
@@ -280,7 +317,9 @@ class Run:
     def not_chosen(self, name: str, step: dict[str, Any], result: Any) -> set[str]:
         """Returns the steps that a branch or a short circuit skips."""
         if "short_circuit" in step and not result:
-            return self.graph.downstream(name) if step["short_circuit"].get("direct") else self.graph.descendants([name])
+            return (
+                self.graph.downstream(name) if step["short_circuit"].get("direct") else self.graph.descendants([name])
+            )
         if "branch" not in step:
             return set()
         if isinstance(result, dict):
@@ -334,7 +373,9 @@ def _uses(part: dict[str, Any]) -> list[str]:
     if "until" in part:
         trees.append(parse(part["until"]) if "do" in part else parse_template(part["until"]))
     inner = ("map", "loop", "branch", "short_circuit", "wait", "sensor", "approve", "workflow", "do", "poll")
-    return [name for tree in trees for name in steps_in(tree)] + [name for key in inner if key in part for name in _uses(part[key])]
+    return [name for tree in trees for name in steps_in(tree)] + [
+        name for key in inner if key in part for name in _uses(part[key])
+    ]
 
 
 def _items(over: Any, mode: str) -> list[Any]:
