@@ -153,7 +153,8 @@ func (a *Audit) admit(share auditShare, e *wire.AuditEntry, route string, freque
 		return false
 	}
 	h.senders[e.Token]++
-	if h.entries++; frequent {
+	h.entries++
+	if frequent {
 		h.kinds[k] = &auditCount{entry: first}
 	}
 	return true

@@ -61,7 +61,8 @@ func (req *Request) Replace(put *command.PutDocument, build func(old *command.Do
 		if d, ok := req.service.Backend.Document(put.Kind, put.Namespace, put.Name, 0); ok {
 			old, put.IfVersion = &d, d.Version
 		}
-		if put.Body, err = build(old); err != nil {
+		put.Body, err = build(old)
+		if err != nil {
 			return 0, err
 		}
 		r, err := req.save(put)

@@ -26,7 +26,8 @@ func (j *joinedBlobs) Read(p []byte) (int, error) {
 				return 0, io.EOF
 			}
 			var err error
-			if j.now, _, err = j.open(j.ctx, j.rest[0]); err != nil {
+			j.now, _, err = j.open(j.ctx, j.rest[0])
+			if err != nil {
 				return 0, err
 			}
 			j.rest = j.rest[1:]

@@ -79,7 +79,8 @@ func (req *Request) release() {
 func (req *Request) fill() (err error) {
 	e := req.endpoint
 	if e.has(Namespaced) {
-		if req.Namespace, err = req.namespace(); err != nil {
+		req.Namespace, err = req.namespace()
+		if err != nil {
 			return err
 		}
 	}
@@ -94,15 +95,18 @@ func (req *Request) fill() (err error) {
 		return err
 	}
 	if e.has(Paged) {
-		if req.Limit, err = req.Number("limit", 1000, 100); err != nil {
+		req.Limit, err = req.Number("limit", 1000, 100)
+		if err != nil {
 			return err
 		}
-		if req.After, err = req.cursor(); err != nil {
+		req.After, err = req.cursor()
+		if err != nil {
 			return err
 		}
 	}
 	if e.takes("wait") {
-		if req.Wait, req.Waits, err = req.wait(); err != nil {
+		req.Wait, req.Waits, err = req.wait()
+		if err != nil {
 			return err
 		}
 	}
@@ -127,12 +131,14 @@ func (req *Request) object() (err error) {
 		}
 		return err
 	case req.path.id:
-		if req.ID, err = queue.ParseID(req.Param("id")); err == nil {
+		req.ID, err = queue.ParseID(req.Param("id"))
+		if err == nil {
 			return nil
 		}
 		if kind == "run" {
 			var ok bool
-			if req.ID, ok, err = req.findShort(req.Param("id"), kind); ok || err != nil {
+			req.ID, ok, err = req.findShort(req.Param("id"), kind)
+			if ok || err != nil {
 				return err
 			}
 		}
@@ -167,7 +173,8 @@ func (req *Request) Start(key string, body ...[]byte) (err error) {
 		return Unauthorized()
 	}
 	if req.endpoint.has(Idempotent) {
-		if req.Idempotency, err = req.idempotency(key, body...); err != nil {
+		req.Idempotency, err = req.idempotency(key, body...)
+		if err != nil {
 			return err
 		}
 	}

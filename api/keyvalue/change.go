@@ -73,7 +73,8 @@ func (h *Handlers) change(req *endpoint.Request) error {
 	}
 	changes := make([]queue.StateChange, len(ask.Changes))
 	for i := range ask.Changes {
-		if changes[i], err = changeOf(&ask.Changes[i]); err != nil {
+		changes[i], err = changeOf(&ask.Changes[i])
+		if err != nil {
 			return endpoint.FieldError(fmt.Sprintf("changes[%d]", i), err.Error())
 		}
 	}

@@ -65,7 +65,8 @@ func (h *Handlers) list(req *endpoint.Request) error {
 	q := &command.StateQuery{Namespace: req.Namespace, Task: task, Prefix: req.Query("prefix"), Limit: req.Limit}
 	if req.After != "" {
 		var ok bool
-		if q.AfterTask, q.AfterKey, ok = strings.Cut(req.After, "\n"); !ok {
+		q.AfterTask, q.AfterKey, ok = strings.Cut(req.After, "\n")
+		if !ok {
 			return req.BadCursor()
 		}
 	}

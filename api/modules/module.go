@@ -60,7 +60,8 @@ func (h *Handlers) store(req *endpoint.Request, m *wire.Module, dry bool) error 
 		if err != nil {
 			return err
 		}
-		if out.Changes = changes; dry {
+		out.Changes = changes
+		if dry {
 			return req.Send(http.StatusOK, &out)
 		}
 		r, index, err := req.ProposeAll(module.Commands())
@@ -74,7 +75,8 @@ func (h *Handlers) store(req *endpoint.Request, m *wire.Module, dry bool) error 
 		if err != nil {
 			return err
 		}
-		if out.Version, out.Changes = r.Version, changes; r.Created {
+		out.Version, out.Changes = r.Version, changes
+		if r.Created {
 			return req.Send(http.StatusCreated, &out)
 		}
 		return req.Send(http.StatusOK, &out)
@@ -148,7 +150,8 @@ func (h *Handlers) getModule(req *endpoint.Request) error {
 	for i := range versions {
 		m.Versions = append(m.Versions, versions[i].Version)
 	}
-	if m.History, err = historyOf(versions, m.Version); err != nil {
+	m.History, err = historyOf(versions, m.Version)
+	if err != nil {
 		return err
 	}
 	m.Stopped = h.backend.ModuleStopped(d.Namespace, d.Name)

@@ -167,7 +167,8 @@ func (r *Reader) more() error {
 		return err
 	}
 	r.out = AppendPiece(r.out, b, r.text.binary)
-	if r.text.left -= uint64(len(b)); r.text.left == 0 {
+	r.text.left -= uint64(len(b))
+	if r.text.left == 0 {
 		r.out = append(r.out, '"')
 	}
 	return nil
@@ -204,7 +205,8 @@ func appendText(dst, b []byte) []byte {
 func (r *Reader) take(n int) ([]byte, error) {
 	b, err := r.in.Peek(n)
 	if err != nil {
-		if r.at += int64(len(b)); errors.Is(err, io.EOF) {
+		r.at += int64(len(b))
+		if errors.Is(err, io.EOF) {
 			return nil, r.wrong("the value is incomplete")
 		}
 		return nil, err

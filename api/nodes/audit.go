@@ -20,10 +20,12 @@ type auditFilter struct {
 // listAudit returns the entries that concern the namespaces of the token, newest first.
 func (h *Handlers) listAudit(req *endpoint.Request) (err error) {
 	f := auditFilter{text: strings.ToLower(req.Query("q"))}
-	if f.since, err = req.Time("since"); err != nil {
+	f.since, err = req.Time("since")
+	if err != nil {
 		return err
 	}
-	if f.until, err = req.Time("until"); err != nil {
+	f.until, err = req.Time("until")
+	if err != nil {
 		return err
 	}
 	before := uint64(1<<63 - 1)

@@ -2,6 +2,8 @@ package nodes
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -129,7 +131,8 @@ func (t *storedToken) setCreator(by *auth.Access) error {
 			"a token cannot create one that allows more than itself: choose a lower role, or namespaces that your token gives access to")
 	}
 	r := t.record
-	if r.CreatedBy = by.User(); by.ID != auth.AdminID {
+	r.CreatedBy = by.User()
+	if by.ID != auth.AdminID {
 		r.CreatorID = by.ID
 	}
 	switch {
@@ -184,11 +187,13 @@ func requestedToken(ask *wire.TokenSettings, id string) (*storedToken, error) {
 		return nil, endpoint.FieldError("rights", err.Error())
 	}
 	r := &auth.Record{Name: ask.Name, Role: ask.Role, Rights: ask.Rights, CreatedAt: time.Now().UTC()}
-	if r.Namespaces, err = requestedNamespaces(ask.Namespaces, role); err != nil {
+	r.Namespaces, err = requestedNamespaces(ask.Namespaces, role)
+	if err != nil {
 		return nil, err
 	}
 	if e := ask.Expires; e != nil {
-		if r.ExpiresAt = e.At.Time; r.ExpiresAt.IsZero() {
+		r.ExpiresAt = e.At.Time
+		if r.ExpiresAt.IsZero() {
 			r.ExpiresAt = r.CreatedAt.Add(e.In.Std())
 		}
 		if !r.ExpiresAt.After(r.CreatedAt) {
@@ -243,6 +248,39 @@ func (h *Handlers) revokeToken(req *endpoint.Request) error {
 	}
 	if _, _, err := req.Propose(&command.RevokeToken{ID: id}); err != nil {
 		return err
+	}
+	return req.SendNothing()
+}
+
+// PutToken returns the command that makes a token the administrator's token.
+// The cluster stores only its SHA-256.
+func PutToken(sum [sha256.Size]byte) *command.PutDocument {
+	return &command.PutDocument{Kind: command.KindToken, Namespace: queue.DefaultNamespace, Name: auth.AdminID, Digest: hex.EncodeToString(sum[:])}
+}
+
+// rotateToken replaces the administrator's token on all nodes. The client
+// chooses the new token, so that a lost answer locks nobody out.
+func (h *Handlers) rotateToken(req *endpoint.Request) error {
+	var ask wire.TokenRotation
+	if err := req.Decode(&ask); err != nil {
+		return err
+	}
+	token, err := auth.NewToken(ask.Token)
+	if err != nil {
+		return endpoint.FieldError("token", err.Error())
+	}
+	replayed, err := req.Done()
+	if err != nil {
+		return err
+	}
+	if !replayed {
+		if _, _, err := req.Propose(PutToken(token.Sum())); err != nil {
+			return err
+		}
+		if h.tokenRotated != nil {
+			h.tokenRotated(ask.Token)
+		}
+		req.SaveKey()
 	}
 	return req.SendNothing()
 }

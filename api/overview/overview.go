@@ -32,7 +32,8 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 	}
 	failures := queue.FailureFilter{Namespace: req.Namespace, Open: !closed, Runs: !closed}
 	if closed {
-		if failures.Since = since; until != now.UnixNano() { // the cluster's time can be a bit ahead of this node's
+		failures.Since = since
+		if until != now.UnixNano() { // the cluster's time can be a bit ahead of this node's
 			failures.Until = until
 		}
 	}
@@ -52,7 +53,8 @@ func (h *Handlers) getOverview(req *endpoint.Request) error {
 			out.Waits = append(out.Waits, waitGroupOf(&w))
 		}
 	}
-	if out.Problems = <-problems; err != nil {
+	out.Problems = <-problems
+	if err != nil {
 		return err
 	}
 	return req.Send(http.StatusOK, &out)

@@ -47,7 +47,8 @@ func (h *Handlers) getStats(req *endpoint.Request) error {
 func statsQuery(req *endpoint.Request, now time.Time) (q history.Query, err error) {
 	q = history.Query{Namespace: req.Namespace, Task: req.Query("task"), Queue: req.Query("queue")}
 	var ok bool
-	if q.By, ok = groupings[req.Query("by")]; !ok {
+	q.By, ok = groupings[req.Query("by")]
+	if !ok {
 		return q, submit.Refuse(wire.CodeBadRequest, "invalid by %q: use task or queue", endpoint.Clip(req.Query("by")))
 	}
 	if q.Task != "" && !submit.IsTaskName(q.Task) {
@@ -56,7 +57,8 @@ func statsQuery(req *endpoint.Request, now time.Time) (q history.Query, err erro
 	if q.Queue != "" && !submit.IsName(q.Queue) {
 		return q, submit.Refuse(wire.CodeBadRequest, "invalid queue name %q: %s", endpoint.Clip(q.Queue), submit.NameRules["queue"])
 	}
-	if q.Since, q.Until, err = rangeOf(req, now, time.Hour); err != nil {
+	q.Since, q.Until, err = rangeOf(req, now, time.Hour)
+	if err != nil {
 		return q, err
 	}
 	q.Step, err = stepOf(req, time.Duration(q.Until-q.Since))

@@ -58,7 +58,8 @@ func (r *operation) document(schemas *openapi.Schemas, problems *openapi.Members
 		resp := &openapi.Response{Description: a.About, Headers: good}
 		if a.Body != nil {
 			var err error
-			if resp.Content, err = (*content)(a.Body).media(schemas); err != nil {
+			resp.Content, err = (*content)(a.Body).media(schemas)
+			if err != nil {
 				return nil, err
 			}
 			if a.Status == 202 && slices.Contains(r.Query, "wait") {

@@ -57,7 +57,8 @@ func (h *Handlers) answerNode(req *endpoint.Request) error {
 		}
 	}
 	if len(q.Form) > 0 {
-		if q.form, err = schema.Compile(q.Form); err != nil {
+		q.form, err = schema.Compile(q.Form)
+		if err != nil {
 			return err
 		}
 	}
@@ -80,7 +81,8 @@ func (h *Handlers) answerNode(req *endpoint.Request) error {
 // workflow could not see a rejection, so the node is skipped.
 func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 	if q.form != nil && !q.form.HasProperty("approved") {
-		if a.Skip = !approved; string(a.Result) == "null" {
+		a.Skip = !approved
+		if string(a.Result) == "null" {
 			a.Result = []byte("{}")
 		}
 		return nil
@@ -96,7 +98,8 @@ func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 		return submit.Refuse(wire.CodeBadRequest, `the field "approved" contradicts your decision: remove the field, and either approve or reject`)
 	}
 	fields["approved"] = strconv.AppendBool(nil, approved)
-	if a.Result, err = json.Marshal(fields); len(a.Result) > queue.MaxInline {
+	a.Result, err = json.Marshal(fields)
+	if len(a.Result) > queue.MaxInline {
 		return submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
 	}
 	return err

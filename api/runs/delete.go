@@ -171,7 +171,8 @@ func (h *Handlers) startedBy(ctx context.Context, v *workflow.View, end time.Tim
 				cmds = append(cmds, deleteRuns(v.Namespace, &items[i])...)
 			}
 		}
-		if f.Before = next; next.IsZero() {
+		f.Before = next
+		if next.IsZero() {
 			break
 		}
 	}

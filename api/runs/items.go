@@ -32,7 +32,8 @@ func itemsOf(b Backend, rows *tasks.Handlers, namespace string, node *queue.View
 	out := &wire.MapItems{Total: len(ids), First: []wire.MapItem{}}
 	order := make([]int, len(ids))
 	for i, s := range states {
-		if order[i] = i; s == queue.Success {
+		order[i] = i
+		if s == queue.Success {
 			out.Succeeded++
 		} else if s == queue.Failure {
 			out.Failed++

@@ -31,7 +31,8 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 	}
 	page := make([]wire.Run, len(items))
 	for i := range items {
-		if page[i], err = h.viewWithNode(&items[i]); err != nil {
+		page[i], err = h.viewWithNode(&items[i])
+		if err != nil {
 			return err
 		}
 		if v := &items[i]; withCode && v.Workflow != "" && (v.State.Final() || len(v.Clears) > 0) && v.Tasks <= wire.MaxRunTasks {
@@ -64,21 +65,26 @@ func runFilterOf(req *endpoint.Request) (workflow.Filter, error) {
 			f.States = append(f.States, st)
 		}
 	}
-	if f.Kind = req.Query("kind"); f.Kind != "" && !slices.Contains(Kinds(), f.Kind) {
+	f.Kind = req.Query("kind")
+	if f.Kind != "" && !slices.Contains(Kinds(), f.Kind) {
 		return f, submit.Refuse(wire.CodeBadRequest, "invalid kind %q: use %s", endpoint.Clip(f.Kind), strings.Join(Kinds(), ", "))
 	}
-	if f.Workflow = req.Query("workflow"); f.Workflow != "" && !submit.IsName(f.Workflow) {
+	f.Workflow = req.Query("workflow")
+	if f.Workflow != "" && !submit.IsName(f.Workflow) {
 		return f, submit.Refuse(wire.CodeBadRequest, "invalid workflow name %q: %s", endpoint.Clip(f.Workflow), submit.NameRules["workflow"])
 	}
 	f.NoItems = f.Kind == ""
 	var err error
-	if f.TopLevel, err = req.Flag("top_level"); err != nil {
+	f.TopLevel, err = req.Flag("top_level")
+	if err != nil {
 		return f, err
 	}
-	if f.Since, err = req.Time("since"); err != nil {
+	f.Since, err = req.Time("since")
+	if err != nil {
 		return f, err
 	}
-	if f.Until, err = req.Time("until"); err != nil {
+	f.Until, err = req.Time("until")
+	if err != nil {
 		return f, err
 	}
 	if req.After != "" && len(req.After) != len(f.Before) {

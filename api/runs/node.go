@@ -28,13 +28,15 @@ func (h *Handlers) getRunTask(req *endpoint.Request) error {
 		return cmp.Or(err, noRun(req.Namespace, req.ID))
 	}
 	out := wire.RunNode{RunTask: runTaskOf(&nodes[0]), After: namesOf(&v, v.Graph.Ups(n)), Before: namesOf(&v, v.Graph.After(n))}
-	if out.Node = nodes[0].Name; nodes[0].Task.State == queue.Success && nodes[0].Task.ResultBlob == "" {
+	out.Node = nodes[0].Name
+	if nodes[0].Task.State == queue.Success && nodes[0].Task.ResultBlob == "" {
 		out.Result = endpoint.JSONOr(nodes[0].Result, "null")
 	}
 	if err := h.addWaitDetails(&out.RunTask, &nodes[0].Task); err != nil {
 		return err
 	}
-	if out.Items, err = itemsOf(h.backend, h.tasks, req.Namespace, &nodes[0].Task); err != nil {
+	out.Items, err = itemsOf(h.backend, h.tasks, req.Namespace, &nodes[0].Task)
+	if err != nil {
 		return err
 	}
 	for times := v.Nodes[n].Clears; times > 0; times-- {

@@ -3,10 +3,8 @@ package runs
 import (
 	"cmp"
 	"encoding/json"
-	"strings"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -47,29 +45,4 @@ func (h *Handlers) CopyFrom(namespace, name string, in *wire.WorkflowStart) erro
 		in.DataIntervalEnd = cmp.Or(in.DataIntervalEnd, &m.DataIntervalEnd)
 	}
 	return nil
-}
-
-// putNote changes the note that people read about a run.
-func (h *Handlers) putNote(req *endpoint.Request) error {
-	var in wire.RunNote
-	if err := req.Decode(&in); err != nil {
-		return err
-	}
-	switch {
-	case len(in.Note) > submit.MaxNote:
-		return endpoint.FieldError("note", "longer than 4 KiB")
-	case strings.Contains(in.Note, noteSeparator):
-		return endpoint.FieldError("note", "contains a zero character")
-	}
-	v, err := h.Find(req.Namespace, req.ID)
-	if err != nil {
-		return err
-	}
-	if v.Workflow == "" {
-		return submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only workflow runs can have notes", req.ID)
-	}
-	if _, _, err := req.Propose(&command.NoteRun{ID: req.ID, Text: storedNote(in.Note, req.User())}); err != nil {
-		return err
-	}
-	return req.SendNothing()
 }

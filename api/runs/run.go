@@ -177,7 +177,8 @@ func (h *Handlers) sendRun(req *endpoint.Request, id queue.ID, status int) error
 	}
 	out.TraceURL = req.TraceURL(submit.TraceOfRun(v.Meta))
 	if v.Workflow != "" && v.Tasks <= wire.MaxRunTasks {
-		if out.Upstream, err = h.backend.Upstream(v.ID); err == nil && (v.State.Final() || len(v.Clears) > 0) {
+		out.Upstream, err = h.backend.Upstream(v.ID)
+		if err == nil && (v.State.Final() || len(v.Clears) > 0) {
 			out.Rejected = rejectedSteps(d.Nodes)
 			out.Modules, err = codeOfSteps(h.backend, v, d.Nodes)
 		}

@@ -69,7 +69,8 @@ func eventsOf(req *endpoint.Request) (f eventFilter, err error) {
 	f.namespace = req.Namespace
 	if text := req.Query("task"); text != "" {
 		var ok bool
-		if f.task, ok, err = req.FindTask(text); err != nil {
+		f.task, ok, err = req.FindTask(text)
+		if err != nil {
 			return f, err
 		} else if !ok {
 			f.task, f.name = queue.ID{}, text
@@ -80,7 +81,8 @@ func eventsOf(req *endpoint.Request) (f eventFilter, err error) {
 		f.types = strings.Split(text, ",")
 	}
 	if text := req.Query("run"); text != "" {
-		if f.run, err = queue.ParseID(text); err != nil {
+		f.run, err = queue.ParseID(text)
+		if err != nil {
 			return f, submit.Refuse(wire.CodeBadRequest, "?run=%s: %v", endpoint.Clip(text), err)
 		}
 	}

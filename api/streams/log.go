@@ -30,7 +30,8 @@ func (h *Handlers) getLog(req *endpoint.Request) error {
 	}
 	q := queue.LogQuery{Attempt: uint32(attempt), Follow: follow && req.HTTP.Method() != fiber.MethodHead}
 	after := cmp.Or(req.Header("Last-Event-ID"), req.Query("after"))
-	if q.After, err = parsePlace(after); err != nil {
+	q.After, err = parsePlace(after)
+	if err != nil {
 		return err
 	}
 	if _, err := h.tasks.Current(req); err != nil {

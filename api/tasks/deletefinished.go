@@ -70,7 +70,8 @@ func (h *Handlers) deleteTasks(req *endpoint.Request) error {
 				cmd.Tasks = append(cmd.Tasks, finishedTask(&page.Items[i]))
 			}
 		}
-		if f.Before = page.Next; len(cmd.Tasks) > 0 {
+		f.Before = page.Next
+		if len(cmd.Tasks) > 0 {
 			cmds = append(cmds, cmd)
 		}
 		return cmds, !page.Next.IsZero(), nil
@@ -146,7 +147,8 @@ func DeleteFound(req *endpoint.Request, limit int,
 				out.Deleted += len(d.Tasks) + len(d.Runs) - len(r.Refused)
 			}
 		}
-		if out.More = more; !more || out.Deleted >= limit || time.Now().After(end) {
+		out.More = more
+		if !more || out.Deleted >= limit || time.Now().After(end) {
 			break
 		}
 	}

@@ -18,7 +18,8 @@ func (h *Handlers) listTasks(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if f.Version, err = req.Version(); err != nil {
+	f.Version, err = req.Version()
+	if err != nil {
 		return err
 	}
 	// The names of positional arguments are not stored with a task. A name alone would find only some calls, so names need "=".
@@ -71,7 +72,8 @@ const maxText = 255
 func filterOf(req *endpoint.Request) (queue.Filter, error) {
 	f := queue.Filter{Namespace: req.Namespace, Limit: req.Limit}
 	var err error
-	if f.States, err = statesOf(req); err != nil {
+	f.States, err = statesOf(req)
+	if err != nil {
 		return f, err
 	}
 	f.Task, f.Queue, f.Worker = req.Query("task"), req.Query("queue"), req.Query("worker")
@@ -81,7 +83,8 @@ func filterOf(req *endpoint.Request) (queue.Filter, error) {
 	if len(f.Worker) > maxWorker {
 		return f, submit.Refuse(wire.CodeBadRequest, "invalid worker %q: longer than 255 bytes", endpoint.Clip(f.Worker))
 	}
-	if f.Labels, err = labelsOf(req); err != nil {
+	f.Labels, err = labelsOf(req)
+	if err != nil {
 		return f, err
 	}
 	if f.Queue != "" && !submit.IsName(f.Queue) {
@@ -94,7 +97,8 @@ func filterOf(req *endpoint.Request) (queue.Filter, error) {
 	if f.Cause != "" && !queue.IsCause(f.Cause) {
 		return f, submit.Refuse(wire.CodeBadRequest, "invalid cause %q: use one from GET /v1/overview", endpoint.Clip(f.Cause))
 	}
-	if f.Open, err = req.Flag("open"); err != nil {
+	f.Open, err = req.Flag("open")
+	if err != nil {
 		return f, err
 	}
 	if text := req.Query("min_duration"); text != "" {
@@ -104,10 +108,12 @@ func filterOf(req *endpoint.Request) (queue.Filter, error) {
 		}
 		f.MinDuration = int64(d)
 	}
-	if f.Since, err = req.Time("since"); err != nil {
+	f.Since, err = req.Time("since")
+	if err != nil {
 		return f, err
 	}
-	if f.Until, err = req.Time("until"); err != nil {
+	f.Until, err = req.Time("until")
+	if err != nil {
 		return f, err
 	}
 	if req.After != "" && len(req.After) != len(f.Before) {

@@ -72,7 +72,8 @@ func (h *Handlers) submitCall(req *endpoint.Request, call *wire.Call, body *endp
 	a = accepted{id: cmd.Calls.List[0].ID, spec: &cmd.Calls.Specs[0]}
 	earlier, err := Once(func() ([]queue.ID, error) { return h.submitter.EarlierCall(cmd) }, func() error {
 		r, index, err := req.Propose(cmd)
-		if a.replayed, a.index = r.Replayed, index; r.Replayed && len(r.IDs) > 0 {
+		a.replayed, a.index = r.Replayed, index
+		if r.Replayed && len(r.IDs) > 0 {
 			a.id = r.IDs[0]
 		}
 		return err

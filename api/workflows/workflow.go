@@ -61,10 +61,12 @@ func (h *Handlers) sendWorkflow(req *endpoint.Request, status int, namespace, na
 	if err != nil {
 		return err
 	}
-	if w.Definition, err = doc.Definition(); err != nil {
+	w.Definition, err = doc.Definition()
+	if err != nil {
 		return fmt.Errorf("decompress the definition of workflow %s: %w", name, err)
 	}
-	if w.Upstream, err = h.backend.Upstream(d.Workflow.Plan); err != nil {
+	w.Upstream, err = h.backend.Upstream(d.Workflow.Plan)
+	if err != nil {
 		return err
 	}
 	for _, v := range h.backend.Versions(command.KindWorkflow, namespace, name) {

@@ -219,3 +219,24 @@ func setDebounceAndThrottle(out *command.Call, c *wire.Call) error {
 	}
 	return nil
 }
+
+// resolvedCall is a call after all defaults have been applied. Each option ends up in one of its three parts.
+type resolvedCall struct {
+	spec    queue.Spec
+	call    command.Call
+	payload queue.Payload
+}
+
+// resolveOptions checks and converts options that belong to no particular call.
+func resolveOptions(task taskName, options *wire.Call, defaults *taskDefaults, l *Limits) (*resolvedCall, error) {
+	spec, err := specOf(queue.DefaultNamespace, task, options, l)
+	if err != nil {
+		return nil, err
+	}
+	call, err := callOf(options)
+	if err != nil {
+		return nil, err
+	}
+	payload, err := payloadOf(options, defaults, l)
+	return &resolvedCall{spec, call, payload}, err
+}

@@ -142,7 +142,8 @@ func (at canvasScope) under(labels map[string]string) (canvasScope, error) {
 		}
 		labels = all
 	}
-	if at.labels = labels; len(labels) > MaxLabels {
+	at.labels = labels
+	if len(labels) > MaxLabels {
 		return at, fieldError("labels", "more than "+strconv.Itoa(MaxLabels)+", including those of the enclosing canvas")
 	}
 	return at, nil
@@ -189,7 +190,8 @@ func (r *Run) trees(ctx context.Context, field string, list []wire.Canvas, at ca
 	out := make([]canvas.Tree, len(list))
 	for i := range list {
 		var err error
-		if out[i], err = r.tree(ctx, &list[i], at); err != nil {
+		out[i], err = r.tree(ctx, &list[i], at)
+		if err != nil {
 			return nil, wire.InField(field, wire.InField("["+strconv.Itoa(i)+"]", err))
 		}
 		at.given = at.given || row
@@ -200,7 +202,8 @@ func (r *Run) trees(ctx context.Context, field string, list []wire.Canvas, at ca
 func (r *Run) chord(ctx context.Context, c *wire.Chord, at canvasScope) (canvas.Tree, error) {
 	t := canvas.Tree{Kind: canvas.Chord}
 	var err error
-	if t.Of, err = r.trees(ctx, "header", c.Header, at, false); err != nil {
+	t.Of, err = r.trees(ctx, "header", c.Header, at, false)
+	if err != nil {
 		return t, wire.InField("chord", err)
 	}
 	at.given = true
@@ -211,7 +214,8 @@ func (r *Run) chord(ctx context.Context, c *wire.Chord, at canvasScope) (canvas.
 
 func (r *Run) links(ctx context.Context, t *canvas.Tree, link, failed []wire.Canvas, at canvasScope) (err error) {
 	at.given = true
-	if t.Link, err = r.trees(ctx, "link", link, at, false); err != nil {
+	t.Link, err = r.trees(ctx, "link", link, at, false)
+	if err != nil {
 		return err
 	}
 	t.LinkError, err = r.trees(ctx, "link_error", failed, at, false)
@@ -244,7 +248,8 @@ func (r *Run) signature(ctx context.Context, c *wire.Call, at canvasScope) (canv
 	case at.given && t.ResultUse == canvas.TakesInput:
 		how = argsFromResult
 	}
-	if t.Leaf, err = r.addLeaf(ctx, c, at.root, own.labels, how, nil); err != nil {
+	t.Leaf, err = r.addLeaf(ctx, c, at.root, own.labels, how, nil)
+	if err != nil {
 		return t, err
 	}
 	return t, r.links(ctx, &t, link, failed, own)
@@ -301,7 +306,8 @@ func (r *Run) mapped(ctx context.Context, kind canvas.Kind, m *wire.Mapped, at c
 	if err != nil {
 		return t, in("task", err)
 	}
-	if t.Leaf, err = r.addLeaf(ctx, &m.Task, false, own.labels, how, m.Items); err != nil {
+	t.Leaf, err = r.addLeaf(ctx, &m.Task, false, own.labels, how, m.Items)
+	if err != nil {
 		return t, in("task", err)
 	}
 	return t, in("items", r.checkItems(ctx, &t, &m.Task, m.Items))

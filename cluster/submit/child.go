@@ -154,7 +154,8 @@ func (s *Submitter) childParams(namespace, name string, version uint32, params [
 	}
 	all, size := make([][]byte, len(params)), 0
 	for i := range params {
-		if all[i], err = compiled.Complete(params[i]); err != nil {
+		all[i], err = compiled.Complete(params[i])
+		if err != nil {
 			return nil, err
 		}
 		if size += len(all[i]); size > command.MaxCommand {

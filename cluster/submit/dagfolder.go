@@ -21,7 +21,8 @@ func (m *Module) keepLastGood(ctx context.Context, in scope, kind *definitionKin
 		}
 		x.ModuleVersion, x.Digest = cmp.Or(x.ModuleVersion, m.old.Version), ""
 		var err error
-		if x.Definition, err = storedDefinition(&d); err == nil {
+		x.Definition, err = storedDefinition(&d)
+		if err == nil {
 			err = kind.add(ctx, in, &x)
 		}
 		switch e := &m.Info.ImportErrors[i]; {

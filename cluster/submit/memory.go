@@ -36,7 +36,8 @@ func (b *MemoryBudget) GiveFor(tenant string, n int64) {
 	b.Give(n)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.tenants[tenant] -= n; b.tenants[tenant] == 0 {
+	b.tenants[tenant] -= n
+	if b.tenants[tenant] == 0 {
 		delete(b.tenants, tenant)
 	}
 }

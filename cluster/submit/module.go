@@ -63,7 +63,8 @@ func (s *Submitter) Module(ctx context.Context, namespace string, module *wire.M
 	m := &Module{Info: *module, submitter: s, namespace: namespace}
 	if d, ok := s.cluster.Document(command.KindModule, namespace, module.Name, 0); ok {
 		var err error
-		if m.old, err = ReadModule(&d); err != nil {
+		m.old, err = ReadModule(&d)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -56,7 +56,8 @@ func (m *Module) Stored() wire.Module {
 
 func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, err error) {
 	upload = &command.PutModule{Previous: m.old.Version}
-	if upload.Module, err = m.document(); err != nil {
+	upload.Module, err = m.document()
+	if err != nil {
 		return nil, nil, err
 	}
 	graphs := 0 // bytes of the graphs in the command

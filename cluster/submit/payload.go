@@ -36,7 +36,8 @@ func payloadOf(c *wire.Call, d *taskDefaults, l *Limits) (queue.Payload, error) 
 		if err := queue.CheckArgv(c.Argv); err != nil {
 			return p, fieldError("argv", err.Error())
 		}
-		if p.Argv, err = json.Marshal(c.Argv); err != nil {
+		p.Argv, err = json.Marshal(c.Argv)
+		if err != nil {
 			return p, fieldError("argv", "cannot be stored: "+err.Error())
 		}
 	}

@@ -22,13 +22,6 @@ func (s *Submitter) RetryBatch(ctx context.Context, namespace string) *Batch {
 	return b
 }
 
-// resolvedCall is a call after all defaults have been applied. Each option ends up in one of its three parts.
-type resolvedCall struct {
-	spec    queue.Spec
-	call    command.Call
-	payload queue.Payload
-}
-
 // AddRetry appends the call of a failed task, to run in a version of its module, 0 being the newest. The retry is due at
 // once, does not expire, and belongs to the trace of this request.
 func (b *Batch) AddRetry(failed *queue.Detail, version uint32) error {
@@ -100,20 +93,6 @@ func (b *Batch) defaultCall(of *queue.Spec) (*resolvedCall, error) {
 	}
 	options.Expires = nil
 	return resolveOptions(task, &options, defaults, &b.submitter.limits)
-}
-
-// resolveOptions checks and converts options that belong to no particular call.
-func resolveOptions(task taskName, options *wire.Call, defaults *taskDefaults, l *Limits) (*resolvedCall, error) {
-	spec, err := specOf(queue.DefaultNamespace, task, options, l)
-	if err != nil {
-		return nil, err
-	}
-	call, err := callOf(options)
-	if err != nil {
-		return nil, err
-	}
-	payload, err := payloadOf(options, defaults, l)
-	return &resolvedCall{spec, call, payload}, err
 }
 
 // followDefaults gives each option that has its old default the new one. It compares all fields, so a new option needs

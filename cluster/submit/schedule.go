@@ -89,10 +89,12 @@ func (s *Submitter) newSchedule(ctx context.Context, in scope, name string, d *w
 	if err != nil {
 		return nil, err
 	}
-	if p.template, err = template(); err != nil {
+	p.template, err = template()
+	if err != nil {
 		return nil, err
 	}
-	if p.template, err = addAssets(p.template, d); err != nil {
+	p.template, err = addAssets(p.template, d)
+	if err != nil {
 		return nil, err
 	}
 	if len(p.template)+len(p.nextTick)+len(p.Body) > command.MaxCommand {

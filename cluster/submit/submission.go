@@ -40,7 +40,8 @@ const (
 )
 
 func (i *inheritance) add(bytes int) error {
-	if i.bytes += bytes; i.bytes > maxInherited {
+	i.bytes += bytes
+	if i.bytes > maxInherited {
 		return Refuse(wire.CodeTooLarge, "labels and defaults add more than %d MiB to the calls: use smaller ones, or fewer calls", maxInherited>>20)
 	}
 	return nil
@@ -145,15 +146,18 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if !b.trace.IsZero() {
 		p.Headers = b.trace.Continue(p.Headers)
 	}
-	if call.Blobs, err = b.storeLargeArguments(ctx, &p); err != nil {
+	call.Blobs, err = b.storeLargeArguments(ctx, &p)
+	if err != nil {
 		return call, err
 	}
 	specs := len(b.calls.Specs)
-	if call.Spec = b.addSpec(&spec); len(b.calls.Specs) > specs {
+	call.Spec = b.addSpec(&spec)
+	if len(b.calls.Specs) > specs {
 		own -= len(b.last)
 	}
 	call.Payload = encodePayload(&p)
-	if call.Client = client; client == nil {
+	call.Client = client
+	if client == nil {
 		b.unnamed = true
 	} else {
 		b.clients = append(b.clients, client)
@@ -204,7 +208,8 @@ func (b *submission) find(ctx context.Context, c *wire.Call) error {
 		return Refuse(wire.CodeForbidden,
 			`calling the built-in task %s needs the right "configure": start a workflow that contains it, or use another token`, c.Task)
 	}
-	if b.defaults, err = b.submitter.findTaskDefaults(b.scope, found.module, found.task, found.version); err != nil {
+	b.defaults, err = b.submitter.findTaskDefaults(b.scope, found.module, found.task, found.version)
+	if err != nil {
 		return err
 	}
 	b.route = b.submitter.routeOf(b.namespace, found)

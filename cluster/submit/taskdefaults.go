@@ -2,10 +2,12 @@ package submit
 
 import (
 	"cmp"
+	"container/list"
 	"context"
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -32,12 +34,14 @@ func parseTaskDefaults(t *wire.ModuleTask, language string, l *Limits) (*taskDef
 	d := &taskDefaults{onRetry: t.OnRetry, onFailure: t.OnFailure}
 	var err error
 	if len(t.Params) > 0 && string(t.Params) != "null" {
-		if d.params, err = schema.Compile(t.Params); err != nil {
+		d.params, err = schema.Compile(t.Params)
+		if err != nil {
 			return nil, fmt.Errorf("task %q: params: %w", t.Name, err)
 		}
 	}
 	if len(t.Defaults) > 0 && string(t.Defaults) != "null" {
-		if d.defaults, err = parseDefaults(t.Defaults, l); err != nil {
+		d.defaults, err = parseDefaults(t.Defaults, l)
+		if err != nil {
 			return nil, fmt.Errorf("task %q: defaults: %w", t.Name, err)
 		}
 	}
@@ -195,4 +199,66 @@ func (s *Submitter) checkTask(ctx context.Context, in scope, spec *queue.Spec, f
 		e.Detail = "module " + spec.Module + " does not exist in namespace " + in.namespace + ": upload it with PUT /v1/modules/" + spec.Module
 	}
 	return e
+}
+
+// taskDefaultsCache keeps the task defaults that were used last. A module's version never
+// changes, so they are never out of date.
+type taskDefaultsCache struct {
+	mu    sync.Mutex
+	by    map[taskDefaultsKey]*list.Element
+	order list.List // of *taskDefaultsEntry, the last used one first
+	cost  int
+}
+
+type taskDefaultsKey struct {
+	namespace, module string
+	version           uint32
+	task              string
+}
+
+type taskDefaultsEntry struct {
+	key      taskDefaultsKey
+	defaults *taskDefaults
+	cost     int
+}
+
+// Limits of the cache, in bytes. A compiled schema takes about twenty times its text.
+const (
+	taskDefaultsCacheCost = 64 << 20
+	entryCost             = 512
+	textCost              = 20
+)
+
+func (c *taskDefaultsCache) get(k taskDefaultsKey) (*taskDefaults, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e, ok := c.by[k]
+	if !ok {
+		return nil, false
+	}
+	c.order.MoveToFront(e)
+	return entryOf(e).defaults, true
+}
+
+func (c *taskDefaultsCache) put(k taskDefaultsKey, v *taskDefaults, cost int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, ok := c.by[k]; ok {
+		return
+	}
+	if c.by == nil {
+		c.by = map[taskDefaultsKey]*list.Element{}
+	}
+	c.by[k] = c.order.PushFront(&taskDefaultsEntry{k, v, cost})
+	for c.cost += cost; c.cost > taskDefaultsCacheCost && c.order.Len() > 1; {
+		last := c.order.Back()
+		c.order.Remove(last)
+		e := entryOf(last)
+		delete(c.by, e.key)
+		c.cost -= e.cost
+	}
+}
+
+func entryOf(e *list.Element) *taskDefaultsEntry {
+	return e.Value.(*taskDefaultsEntry) //nolint:forcetypeassert // only put adds elements
 }

@@ -129,7 +129,8 @@ func (w *Workflow) addNode(ctx context.Context, s *definition.Node) error {
 	}
 	n := command.GraphNode{Node: s.Node, Call: g.leaves[at].call, Decide: s.Ask, Past: s.Past, Deadline: s.Deadline, Outlets: s.Outlets, Starts: starts}
 	if s.Rules != nil {
-		if n.Logic, err = json.Marshal(s.Rules); err != nil {
+		n.Logic, err = json.Marshal(s.Rules)
+		if err != nil {
 			return err
 		}
 		if s.Rules.Answer != nil {

@@ -72,7 +72,8 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 	}
 	m := WorkflowRunMeta{Workflow: d.Name, Type: "manual", StartedBy: user, Labels: in.Labels,
 		Note: in.Note, LogicalDate: wire.Time{Time: time.Now().UTC()}, Trace: tracing.Of(ctx).Headers()}
-	if m.Params, err = schema.Check(doc.Params, in.Params); err != nil {
+	m.Params, err = schema.Check(doc.Params, in.Params)
+	if err != nil {
 		return nil, err
 	}
 	m.Requested = Requested{memberNames(in.Params), in.DataIntervalStart != nil || in.DataIntervalEnd != nil, cmp.Or(in.RerunOf, in.Again), in.LogicalDate == nil}
