@@ -71,6 +71,9 @@ func TestDefaultsApply(t *testing.T) {
 	if s = spec(`{"task":"mail.send","input":{"to":[]},"soft_timeout":"1m"}`); s.SoftTimeout != 60e9 || s.Timeout <= 60e9 {
 		t.Errorf("%+v", s)
 	}
+	if s = spec(`{"task":"mail.send","input":{"to":[]},"ignore_result":false}`); s.IgnoreResult {
+		t.Error("false does not override the task's ignore_result")
+	}
 	if s = spec(`{"task":"mail.free"}`); s.Queue != "default" || s.Pool != "" {
 		t.Errorf("%+v", s)
 	}

@@ -113,6 +113,14 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
+func TestDefaults_areOverriddenByFalse(t *testing.T) {
+	const options = `"ignore_result":%t,"depends_on_past":%[1]t,"wait_for_downstream":%[1]t,"wait_for_past":%[1]t`
+	s := compiled(t, `{"defaults":{`+fmt.Sprintf(options, true)+`},"tasks":{"a":{"task":"m.t",`+fmt.Sprintf(options, false)+`}}}`)
+	if a := s["a"]; *a.Call.IgnoreResult || a.Past != 0 {
+		t.Errorf("the step has inherited an option that it turns off: %+v", a)
+	}
+}
+
 func TestFaults(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"tasks":{"1a":{"task":"m.t"}}}`: "tasks.1a: is not a valid step name",

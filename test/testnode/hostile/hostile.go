@@ -44,6 +44,7 @@ func Requests(task string) []Request {
 	return append(all, Request{"empty calls", "POST", "/v1/canvas", json, empty},
 		Request{"empty callbacks", "POST", "/v1/tasks", json, `{"task":"` + task + `","link":[` + empty + `]}`},
 		Request{"empty calls of a schedule", "PUT", "/v1/schedules/hostile", json, `{"every":"1h","canvas":` + empty + `}`},
+		Request{"repeated keys", "POST", "/v1/tasks", json, `{"input":{` + repeat(`"":0`, 200_000) + `}}`},
 		Request{"empty routes", "PUT", "/v1/routes", json, `{"routes":[` + repeat("{}", 330_000) + `]}`})
 }
 
