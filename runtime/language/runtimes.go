@@ -56,7 +56,7 @@ func javascriptRuntime() (*Runtime, error) {
 
 // pythonFiles has the interpreter in core/dist if make has fetched it.
 //
-//go:embed python/core/dist python/etc python/lib/*.py python/lib/*/*.py python/system.so
+//go:embed python/core/dist python/etc python/lib/*.py python/system.so
 var pythonFiles embed.FS
 
 var errNoPython = errors.New("this program was built without Python's interpreter: build it with make, which fetches that")
