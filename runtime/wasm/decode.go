@@ -192,8 +192,13 @@ func (d *decoder) name(r *Reader, what string) []byte {
 
 func checkIndex(at int, what string, index uint32, count int) {
 	if int(index) >= count {
-		invalid(at, "%s %d does not exist; there are %s", what, index, Thousands(count))
+		noSuchIndex(at, what, index, count)
 	}
+}
+
+// noSuchIndex is a function of its own, so that checkIndex is inlined.
+func noSuchIndex(at int, what string, index uint32, count int) {
+	invalid(at, "%s %d does not exist; there are %s", what, index, Thousands(count))
 }
 
 func (d *decoder) index(what string, count int) uint32 {

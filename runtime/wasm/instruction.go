@@ -161,7 +161,7 @@ func (r *Reader) access(in *Instruction, width uint8) {
 	if width>>in.Align == 0 {
 		invalid(at, "an alignment of 2^%d is larger than the access of %d bytes", in.Align, width)
 	}
-	if r.left() >= 5 && slices.Min(r.b[r.pos:r.pos+5]) >= 0x80 { // an offset of more than 32 bits
+	if r.left() >= 5 && r.b[r.pos] >= 0x80 && slices.Min(r.b[r.pos:r.pos+5]) >= 0x80 { // an offset of more than 32 bits
 		unsupported(at, memory64)
 	}
 	in.Offset = r.U32()

@@ -111,7 +111,18 @@ func (v *validator) peek(want string) int {
 	return n
 }
 
-func (v *validator) popAll(want string) { v.stack = v.stack[:len(v.stack)-v.peek(want)] }
+func (v *validator) popAll(want string) {
+	rest := len(v.stack) - len(want)
+	// Nearly all instructions have at most two operands, and find them.
+	short := len(want) <= 2 && rest >= v.innermost().height
+	switch {
+	case want == "":
+	case short && v.stack[rest] == want[0] && v.stack[len(v.stack)-1] == want[len(want)-1]:
+		v.stack = v.stack[:rest]
+	default:
+		v.stack = v.stack[:len(v.stack)-v.peek(want)]
+	}
+}
 
 func (v *validator) pop(want ...byte) { v.popAll(string(want)) }
 
@@ -130,7 +141,11 @@ func (v *validator) popAny() byte {
 
 func (v *validator) apply(t FuncType) {
 	v.popAll(t.Params)
-	v.stack = append(v.stack, t.Results...)
+	if len(t.Results) == 1 {
+		v.push(t.Results[0])
+	} else {
+		v.stack = append(v.stack, t.Results...)
+	}
 }
 
 // jump ends the reachable code of a block with an instruction that takes the given operands.

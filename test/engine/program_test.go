@@ -436,7 +436,16 @@ func (g *generator) statements(depth int) {
 func (g *generator) call() {
 	slot := g.IntN(len(g.helpers))
 	f := g.helpers[slot]
+	// Arguments have fixed registers, so it matters if a local is both an argument and the operand of another one.
+	all := g.named
+	if g.oneIn(2) {
+		g.named = map[byte][]uint32{}
+		for _, t := range valueTypes {
+			g.named[t] = []uint32{pick(g.Rand, all[t]...), pick(g.Rand, all[t]...)}
+		}
+	}
 	g.values(g.m.TypeOf(f).Params, 1)
+	g.named = all
 	if g.oneIn(3) {
 		g.Const(uint32(slot))
 		g.Op(wasm.OpCallIndirect, g.m.Functions[f].Type, g.first)
@@ -472,11 +481,22 @@ func (g *generator) block(depth int) {
 		g.Op(wasm.OpLocalGet, counter)
 		g.Op(wasm.OpI32Eqz)
 		g.Op(wasm.OpLocalTee, counter)
-		g.Op(wasm.OpBrIf, 0)
+		if g.oneIn(4) {
+			g.Op(wasm.OpBrIf, 0)
+			break
+		}
+		// Before an unconditional branch, the allocator wants each value in the register that the loop expects.
+		in.Op = wasm.OpIf
+		g.Instruction(&in)
+		g.labels = append(g.labels, false)
+		depth = 0
+		body()
+		g.labels = g.labels[:len(g.labels)-1]
+		g.Put(wasm.OpBr, 1, wasm.OpEnd)
 	case in.Op == wasm.OpIf && !g.oneIn(3):
 		g.Op(wasm.OpElse)
 		body()
-	case g.oneIn(2): // the compiler must skip unreachable instructions with their immediates
+	case g.oneIn(5): // the compiler must skip unreachable instructions with their immediates
 		g.Op(wasm.OpBr, 0)
 		body()
 		g.Put(wasm.OpUnreachable, wasm.OpDrop, wasm.OpReturn)
