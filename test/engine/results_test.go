@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/runtime/wasm"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 var functionCount = flag.Int("functions", 0, "number of random functions to compare with V8")
@@ -108,6 +109,23 @@ func TestOldProcessor_hasNoFaultsEither(t *testing.T) {
 	}
 	cmd := exec.CommandContext(t.Context(), self, "-test.run=^TestFaults")
 	cmd.Env = append(os.Environ(), "GODEBUG=cpu.bmi1=off")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// TestArm64_passesASample runs these tests in an emulator.
+func TestArm64_passesASample(t *testing.T) {
+	checkout.OnlyFull(t) // it compiles for another architecture
+	configs(t)
+	if runtime.GOOS != "linux" || runtime.GOARCH == "arm64" {
+		t.Skip("this system does not emulate arm64")
+	}
+	if _, err := exec.LookPath("qemu-aarch64"); err != nil {
+		t.Skip("needs qemu: apt-get install qemu-user")
+	}
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-short", "-exec=qemu-aarch64", "-run=^TestResults|^TestFaults")
+	cmd.Env = append(os.Environ(), "GOARCH=arm64", "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
