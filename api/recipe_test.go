@@ -108,7 +108,7 @@ func pathIn(e ast.Expr) string {
 	case *ast.BinaryExpr:
 		return pathIn(e.X) + pathIn(e.Y)
 	case *ast.CallExpr:
-		if f, ok := e.Fun.(*ast.Ident); ok && f.Name == "nodePath" {
+		if f, ok := e.Fun.(*ast.Ident); ok && f.Name == "stepPath" {
 			return "/runs/*/tasks/*"
 		} else if ok && f.Name == "escape" {
 			return "*"

@@ -220,6 +220,9 @@ func (c *Client) build(ctx context.Context, r *request, server string, sent *sen
 	set(wire.HeaderNamespace, c.namespace)
 	set(wire.HeaderUser, r.user)
 	set(wire.HeaderIdempotencyKey, r.key)
+	if r.ifVersion != nil {
+		setPrecondition(req.Header, *r.ifVersion)
+	}
 	if r.brief {
 		set(wire.HeaderKeyTTL, wire.BriefKey)
 	}

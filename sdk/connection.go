@@ -24,8 +24,8 @@ func (s *ConnectionService) Get(ctx context.Context, name string) (*wire.Connect
 
 // Put creates or updates a connection. Secrets that are nil stay
 // unchanged.
-func (s *ConnectionService) Put(ctx context.Context, name string, to wire.ConnectionSettings) (*wire.Connection, error) {
-	return exchange[wire.Connection](ctx, s.client, http.MethodPut, "/connections/"+escape(name), to)
+func (s *ConnectionService) Put(ctx context.Context, name string, to wire.ConnectionSettings, options ...WriteOption) (*wire.Connection, error) {
+	return exchange[wire.Connection](ctx, s.client, http.MethodPut, "/connections/"+escape(name), to, options...)
 }
 
 // Test lets a server connect to the external system and log in. A
@@ -35,6 +35,6 @@ func (s *ConnectionService) Test(ctx context.Context, name string) (*wire.Connec
 }
 
 // Delete deletes a connection.
-func (s *ConnectionService) Delete(ctx context.Context, name string) error {
-	return s.client.remove(ctx, "/connections/"+escape(name))
+func (s *ConnectionService) Delete(ctx context.Context, name string, options ...WriteOption) error {
+	return s.client.remove(ctx, "/connections/"+escape(name), options...)
 }

@@ -27,6 +27,8 @@ type request struct {
 	// generated one.
 	key  string
 	user string // person who answers an approval
+	// ifVersion is the version that the object must have; see IfVersion.
+	ifVersion *uint32
 	// brief marks a key that only protects the client's own retries.
 	brief bool
 	// wait is the time for which the server may delay its response on request,
@@ -162,12 +164,12 @@ func nonEmpty(params map[string]string) url.Values {
 }
 
 // exchange sends in as JSON, unless it is nil, and decodes the response.
-func exchange[T any](ctx context.Context, c *Client, method, path string, in any) (*T, error) {
+func exchange[T any](ctx context.Context, c *Client, method, path string, in any, options ...WriteOption) (*T, error) {
 	r := &request{method: method, path: path}
 	if in != nil {
 		r.body = jsonBody(in)
 	}
-	return ask[T](ctx, c, r)
+	return ask[T](ctx, c, r.with(options))
 }
 
 // ask sends a request and decodes the response.
@@ -180,8 +182,9 @@ func ask[T any](ctx context.Context, c *Client, r *request) (*T, error) {
 }
 
 // remove sends a DELETE request for a path.
-func (c *Client) remove(ctx context.Context, path string) error {
-	_, err := c.do(ctx, &request{method: http.MethodDelete, path: path}, nil)
+func (c *Client) remove(ctx context.Context, path string, options ...WriteOption) error {
+	r := &request{method: http.MethodDelete, path: path}
+	_, err := c.do(ctx, r.with(options), nil)
 	return err
 }
 

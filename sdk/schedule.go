@@ -25,8 +25,8 @@ func (s *ScheduleService) Get(ctx context.Context, name string) (*wire.Schedule,
 
 // Put creates or updates a schedule. An update keeps its counters and
 // whether it is paused. An unchanged definition has no effect.
-func (s *ScheduleService) Put(ctx context.Context, name string, d wire.ScheduleDefinition) (*wire.Schedule, error) {
-	return exchange[wire.Schedule](ctx, s.client, http.MethodPut, "/schedules/"+escape(name), d)
+func (s *ScheduleService) Put(ctx context.Context, name string, d wire.ScheduleDefinition, options ...WriteOption) (*wire.Schedule, error) {
+	return exchange[wire.Schedule](ctx, s.client, http.MethodPut, "/schedules/"+escape(name), d, options...)
 }
 
 // Check validates a definition without storing it. The result contains
@@ -53,6 +53,6 @@ func (s *ScheduleService) Trigger(ctx context.Context, name string) (*wire.Start
 }
 
 // Delete deletes a schedule. Its runs continue.
-func (s *ScheduleService) Delete(ctx context.Context, name string) error {
-	return s.client.remove(ctx, "/schedules/"+escape(name))
+func (s *ScheduleService) Delete(ctx context.Context, name string, options ...WriteOption) error {
+	return s.client.remove(ctx, "/schedules/"+escape(name), options...)
 }

@@ -22,11 +22,11 @@ func (s *SecretService) Get(ctx context.Context, name string) (*wire.Secret, err
 }
 
 // Put creates or updates a secret.
-func (s *SecretService) Put(ctx context.Context, name string, to wire.SecretSettings) (*wire.Secret, error) {
-	return exchange[wire.Secret](ctx, s.client, http.MethodPut, "/secrets/"+escape(name), to)
+func (s *SecretService) Put(ctx context.Context, name string, to wire.SecretSettings, options ...WriteOption) (*wire.Secret, error) {
+	return exchange[wire.Secret](ctx, s.client, http.MethodPut, "/secrets/"+escape(name), to, options...)
 }
 
 // Delete deletes a secret.
-func (s *SecretService) Delete(ctx context.Context, name string) error {
-	return s.client.remove(ctx, "/secrets/"+escape(name))
+func (s *SecretService) Delete(ctx context.Context, name string, options ...WriteOption) error {
+	return s.client.remove(ctx, "/secrets/"+escape(name), options...)
 }

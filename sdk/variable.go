@@ -22,11 +22,11 @@ func (s *VariableService) Get(ctx context.Context, key string) (*wire.Variable, 
 }
 
 // Put creates or updates a variable.
-func (s *VariableService) Put(ctx context.Context, key string, to wire.VariableSettings) (*wire.Variable, error) {
-	return exchange[wire.Variable](ctx, s.client, http.MethodPut, "/variables/"+escape(key), to)
+func (s *VariableService) Put(ctx context.Context, key string, to wire.VariableSettings, options ...WriteOption) (*wire.Variable, error) {
+	return exchange[wire.Variable](ctx, s.client, http.MethodPut, "/variables/"+escape(key), to, options...)
 }
 
 // Delete deletes a variable.
-func (s *VariableService) Delete(ctx context.Context, key string) error {
-	return s.client.remove(ctx, "/variables/"+escape(key))
+func (s *VariableService) Delete(ctx context.Context, key string, options ...WriteOption) error {
+	return s.client.remove(ctx, "/variables/"+escape(key), options...)
 }

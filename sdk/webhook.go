@@ -23,13 +23,13 @@ func (s *WebhookService) Get(ctx context.Context, name string) (*wire.Webhook, e
 
 // Put creates or updates a webhook. It also restarts one that was
 // stopped after failures. A secret or headers that are nil stay unchanged.
-func (s *WebhookService) Put(ctx context.Context, name string, settings wire.WebhookSettings) (*wire.Webhook, error) {
-	return exchange[wire.Webhook](ctx, s.client, http.MethodPut, "/webhooks/"+escape(name), settings)
+func (s *WebhookService) Put(ctx context.Context, name string, settings wire.WebhookSettings, options ...WriteOption) (*wire.Webhook, error) {
+	return exchange[wire.Webhook](ctx, s.client, http.MethodPut, "/webhooks/"+escape(name), settings, options...)
 }
 
 // Delete deletes a webhook and its pending deliveries.
-func (s *WebhookService) Delete(ctx context.Context, name string) error {
-	return s.client.remove(ctx, "/webhooks/"+escape(name))
+func (s *WebhookService) Delete(ctx context.Context, name string, options ...WriteOption) error {
+	return s.client.remove(ctx, "/webhooks/"+escape(name), options...)
 }
 
 // Test queues an event of type webhook.test for delivery.

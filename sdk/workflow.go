@@ -28,23 +28,20 @@ func (s *WorkflowService) Get(ctx context.Context, name string, version int) (*w
 
 // Put creates a workflow or a new version of it. An unchanged
 // definition has no effect.
-func (s *WorkflowService) Put(ctx context.Context, name string, d wire.WorkflowDefinition) (*wire.Workflow, error) {
-	return s.put(ctx, name, d, nil)
+func (s *WorkflowService) Put(ctx context.Context, name string, d wire.WorkflowDefinition, options ...WriteOption) (*wire.Workflow, error) {
+	return exchange[wire.Workflow](ctx, s.client, http.MethodPut, "/workflows/"+escape(name), d, options...)
 }
 
 // Check validates a definition without storing it.
 func (s *WorkflowService) Check(ctx context.Context, name string, d wire.WorkflowDefinition) (*wire.Workflow, error) {
-	return s.put(ctx, name, d, url.Values{"dry_run": {"true"}})
-}
-
-func (s *WorkflowService) put(ctx context.Context, name string, d wire.WorkflowDefinition, query url.Values) (*wire.Workflow, error) {
-	return ask[wire.Workflow](ctx, s.client, &request{method: http.MethodPut, path: "/workflows/" + escape(name), query: query, body: jsonBody(d)})
+	r := &request{method: http.MethodPut, path: "/workflows/" + escape(name), query: url.Values{"dry_run": {"true"}}, body: jsonBody(d)}
+	return ask[wire.Workflow](ctx, s.client, r)
 }
 
 // PutText works like [WorkflowService.Put] for a definition in text
 // form, which is JSON, or YAML if yaml is set. With dry, it only validates the
 // definition.
-func (s *WorkflowService) PutText(ctx context.Context, name string, text []byte, yaml, dry bool) (*wire.Workflow, error) {
+func (s *WorkflowService) PutText(ctx context.Context, name string, text []byte, yaml, dry bool, options ...WriteOption) (*wire.Workflow, error) {
 	r := &request{method: http.MethodPut, path: "/workflows/" + escape(name), body: bytesBody(wire.TypeJSON, text)}
 	if yaml {
 		r.body.contentType = wire.TypeYAML
@@ -52,7 +49,7 @@ func (s *WorkflowService) PutText(ctx context.Context, name string, text []byte,
 	if dry {
 		r.query = url.Values{"dry_run": {"true"}}
 	}
-	return ask[wire.Workflow](ctx, s.client, r)
+	return ask[wire.Workflow](ctx, s.client, r.with(options))
 }
 
 // Delete deletes a workflow and its schedule. Finished runs remain.

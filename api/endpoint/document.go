@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"github.com/gofiber/fiber/v2"
+
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -40,7 +41,8 @@ func (req *Request) Change(kind, name string, fn func(*command.PutDocument)) (*c
 		if r.Code == command.CodeConflict {
 			continue
 		}
-		if req.MarkReplayed(r.Replayed); r.Replayed {
+		req.MarkReplayed(r.Replayed)
+		if r.Replayed {
 			return nil, nil
 		}
 		return put, nil
@@ -60,6 +62,9 @@ func (req *Request) Replace(put *command.PutDocument, build func(old *command.Do
 		put.IfVersion = command.NoVersion
 		if d, ok := req.service.Backend.Document(put.Kind, put.Namespace, put.Name, 0); ok {
 			old, put.IfVersion = &d, d.Version
+		}
+		if err := req.CheckVersion(put.Name, put.IfVersion); err != nil {
+			return 0, err
 		}
 		put.Body, err = build(old)
 		if err != nil {

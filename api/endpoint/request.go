@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gofiber/fiber/v2"
+
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -35,6 +36,8 @@ type Request struct {
 	Idempotency *command.Idempotency // nil without a key
 	Access      *auth.Access         // what the token allows; nil without authentication
 	AuditDetail string               // set by the handler, for what the path does not tell
+	// IfVersion is the version that the client expects to replace: 0 for any, command.NoVersion for none.
+	IfVersion uint32
 
 	service  *Service
 	endpoint *Endpoint

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gofiber/fiber/v2"
+
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue/tracing"
@@ -53,6 +54,9 @@ func (s *Service) Serve(e *Endpoint) fiber.Handler {
 			req.startSpan()
 		}
 		err := req.fill()
+		if err == nil {
+			err = req.readPrecondition(e)
+		}
 		if err == nil {
 			err = e.Do(req)
 		}

@@ -15,11 +15,13 @@ func (h *Handlers) RouteEndpoints() []endpoint.Endpoint {
 		{Method: "PUT", Path: "/v1/routes", Do: h.putRoutes, Tag: "routes", Needs: auth.Configure, Summary: "Replace all task routes",
 			About: "The routes apply to new calls only. The first route whose pattern matches the task's name applies. " +
 				"It sets options that neither the call nor the module's defaults set.",
+			Query:   endpoint.Preconditions,
 			Traits:  endpoint.Writes | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Routes]().WithExample(endpoint.Object{"routes": []any{endpoint.Object{"match": "etl.*", "queue": "heavy", "priority": 3}}}),
-			Replies: endpoint.Replies(200, "The routes.", endpoint.Of[wire.Routes]())},
+			Replies: endpoint.Replies(200, "The routes.", endpoint.Of[wire.Routes]()), Codes: []string{wire.CodeConflict}},
 		{Method: "DELETE", Path: "/v1/routes", Do: h.deleteRoutes, Tag: "routes", Needs: auth.Configure, Summary: "Delete all task routes",
+			Query:   []string{"if_match"},
 			Traits:  endpoint.Writes | endpoint.Namespaced,
-			Replies: endpoint.Replies(204, "Deleted, or there were none.", nil)},
+			Replies: endpoint.Replies(204, "Deleted, or there were none.", nil), Codes: []string{wire.CodeConflict}},
 	}
 }

@@ -1,6 +1,7 @@
 package queues
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -17,6 +18,7 @@ func (h *Handlers) getRoutes(req *endpoint.Request) error {
 		if err := json.Unmarshal(d.Body, &shown); err != nil {
 			return fmt.Errorf("read the routes of namespace %q: %w", req.Namespace, err)
 		}
+		shown.Version = d.Version
 	}
 	return req.Send(http.StatusOK, &shown)
 }
@@ -33,25 +35,32 @@ func (h *Handlers) putRoutes(req *endpoint.Request) error {
 	if err := h.submitter.CheckRoutes(ask.Routes); err != nil {
 		return err
 	}
-	body, err := json.Marshal(&ask)
+	if ask.Version != 0 {
+		if err := req.CheckVersion(command.KindRoutes, ask.Version); err != nil {
+			return err
+		}
+	}
+	body, err := json.Marshal(&wire.Routes{Routes: ask.Routes})
 	if err != nil {
 		return fmt.Errorf("write routes: %w", err)
 	}
-	_, index, err := req.Propose(&command.PutDocument{Kind: command.KindRoutes, Namespace: req.Namespace, Name: command.KindRoutes, Body: body})
+	r, index, err := req.Propose(&command.PutDocument{
+		Kind: command.KindRoutes, Namespace: req.Namespace, Name: command.KindRoutes, Body: body,
+		IfVersion: cmp.Or(req.IfVersion, ask.Version),
+	})
 	if err != nil {
 		return err
 	}
 	req.CatchUp(index)
-	return req.Send(http.StatusOK, &ask)
+	return req.Send(http.StatusOK, &wire.Routes{Routes: ask.Routes, Version: r.Version})
 }
 
 // deleteRoutes deletes the routes of a namespace. It succeeds if there are
 // none.
 func (h *Handlers) deleteRoutes(req *endpoint.Request) error {
-	r, index, err := req.Propose(&command.DeleteDocument{Kind: command.KindRoutes, Namespace: req.Namespace, Name: command.KindRoutes})
+	r, err := req.Delete(command.KindRoutes, command.KindRoutes)
 	if err != nil && r.Code != command.CodeNotFound {
 		return err
 	}
-	req.CatchUp(index)
 	return req.SendNothing()
 }

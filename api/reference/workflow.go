@@ -60,6 +60,7 @@ func workflowSchemas(schemas *openapi.Schemas) error {
 func workflowParameters() map[string]*openapi.Parameter {
 	return map[string]*openapi.Parameter{
 		"if_match":       named("header", "If-Match", "The version that must still be the newest.", text("", `"3"`)),
+		"if_none_match":  named("header", "If-None-Match", "With *, the object must not exist yet.", text("", "*")),
 		"tag":            named("query", "tag", "A tag of the workflow. Repeat it to require several tags.", &openapi.Schema{Type: "string"}),
 		"from":           named("query", "from", "The older version.", whole(1, 1<<31-1, nil)),
 		"to":             named("query", "to", "The newer version.", whole(1, 1<<31-1, nil)),

@@ -20,7 +20,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			About: "The definition says when to run (cron, every, at, solar, next or assets) and what to run (the fields of a call, a canvas or a workflow). " +
 				"Submitting the same definition again changes nothing. An update keeps the counters, and a paused schedule stays paused. " +
 				"With ?dry_run=true, nothing is saved and the response shows the next ticks.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: []string{"dry_run"},
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: []string{"dry_run", "if_match", "if_none_match"},
 			Body: endpoint.Of[wire.ScheduleDefinition]().WithExample(endpoint.Object{"cron": "0 9 * * mon-fri", "timezone": "Europe/Berlin", "task": "echo.main",
 				"input": 1}),
 			Replies: []endpoint.Reply{{Status: 201, About: "A new schedule.", Body: endpoint.Of[wire.Schedule]()}, {Status: 200,
@@ -28,8 +28,9 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 				wire.CodePoolNotFound, wire.CodePoolTooSmall, wire.CodeTooManySchedules, wire.CodeConflict}},
 		{Method: "DELETE", Path: "/v1/schedules/:name", Do: h.deleteSchedule, Tag: "schedules", Needs: auth.Configure, Summary: "Delete a schedule",
 			About:   "Its unfinished runs continue.",
+			Query:   []string{"if_match"},
 			Traits:  endpoint.Writes | endpoint.Namespaced,
-			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeNotFound}},
+			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeConflict, wire.CodeNotFound}},
 		{Method: "POST", Path: "/v1/schedules/:name/pause", Do: h.pauseSchedule, Tag: "schedules", Needs: auth.Configure, Summary: "Pause a schedule",
 			About:  "Running runs continue. A tick that waits for a running run to finish is skipped.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Nothing(),

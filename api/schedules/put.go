@@ -39,44 +39,54 @@ func (h *Handlers) putSchedule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) && d.Workflow != req.Name {
-		return submit.Refuse(wire.CodeConflict, "schedule %q starts the workflow with that name: change it in the workflow, or choose another name", req.Name)
-	}
 	if dry {
+		if _, err := h.replaced(req, &d); err != nil {
+			return err
+		}
 		return h.sendDry(req, req.Namespace, req.Name, p)
 	}
-	return h.proposeSchedule(req, req.Namespace, req.Name, p)
+	return h.save(req, &d, p)
 }
 
-// proposeSchedule stores a schedule and returns it to the client.
-func (h *Handlers) proposeSchedule(req *endpoint.Request, namespace, name string, p *submit.Schedule) error {
-	created, err := h.Save(req, namespace, name, p)
-	if err != nil {
-		return err
+// replaced returns the schedule that d would replace, or an error if it must not.
+// If there is none, the version is command.NoVersion.
+func (h *Handlers) replaced(req *endpoint.Request, d *wire.ScheduleDefinition) (workflow.ScheduleView, error) {
+	old, exists := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name})
+	if !exists {
+		old.Version = command.NoVersion
+	} else if submit.BelongsToWorkflow(&old) && d.Workflow != req.Name {
+		return old, submit.Refuse(wire.CodeConflict, "schedule %q starts the workflow with that name: change it in the workflow, or choose another name", req.Name)
 	}
-	status := http.StatusOK
-	if created {
-		status = http.StatusCreated
-	}
-	return h.sendSchedule(req, status, namespace, name)
+	return old, req.CheckVersion(req.Name, old.Version)
 }
 
-// Save creates or updates a schedule. It tries again if a tick came in between.
-func (h *Handlers) Save(req *endpoint.Request, namespace, name string, p *submit.Schedule) (created bool, err error) {
-	for range endpoint.ChangeTries {
-		v, _ := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
-		r, index, err := h.backend.Propose(req.Context, p.Command(v.LastTick))
-		if err != nil {
-			return false, err
+// save stores a schedule and returns it to the client. It tries again if a tick or another change came in between.
+func (h *Handlers) save(req *endpoint.Request, d *wire.ScheduleDefinition, p *submit.Schedule) error {
+	for try := range endpoint.ChangeTries {
+		if err := req.Refresh(try); err != nil {
+			return err
 		}
-		req.SetIndex(index)
-		req.CatchUp(index)
+		old, err := h.replaced(req, d)
+		if err != nil {
+			return err
+		}
+		put := p.Command(old.LastTick)
+		put.IfVersion = old.Version
+		r, index, err := req.Propose(put)
 		if r.Code == command.CodeConflict {
 			continue
 		}
-		return r.Created, endpoint.Refused(&r)
+		if err != nil {
+			return err
+		}
+		req.CatchUp(index)
+		status := http.StatusOK
+		if r.Created {
+			status = http.StatusCreated
+		}
+		return h.sendSchedule(req, status, req.Namespace, req.Name)
 	}
-	return false, submit.Refuse(wire.CodeConflict, "schedule %q changes too often because of its frequent ticks: pause it first", name)
+	return submit.Refuse(wire.CodeConflict, "schedule %q changes too often because of its frequent ticks: pause it first", req.Name)
 }
 
 // sendDry returns the schedule that a definition would create, without storing

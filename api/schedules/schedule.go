@@ -62,7 +62,7 @@ func (h *Handlers) localSchedule(namespace, name string) (workflow.ScheduleView,
 
 // deleteSchedule deletes a schedule. Its runs continue.
 func (h *Handlers) deleteSchedule(req *endpoint.Request) error {
-	if _, _, err := req.Propose(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: req.Namespace, Name: req.Name}); err != nil {
+	if _, err := req.Delete(command.KindSchedule, req.Name); err != nil {
 		return err
 	}
 	return req.SendNothing()

@@ -65,7 +65,7 @@ func (k settingKind[W]) missing(req *endpoint.Request) error {
 
 // remove deletes a document.
 func (k settingKind[W]) remove(req *endpoint.Request) error {
-	if _, _, err := req.Propose(&command.DeleteDocument{Kind: k.kind, Namespace: req.Namespace, Name: req.Name}); err != nil {
+	if _, err := req.Delete(k.kind, req.Name); err != nil {
 		return err
 	}
 	return req.SendNothing()
@@ -99,7 +99,8 @@ func (h *Handlers) putVariable(req *endpoint.Request) error {
 		return err
 	}
 	v := command.Variable{Value: value.Bytes(), Description: ask.Description}
-	r, index, err := req.Propose(&command.PutDocument{Kind: command.KindVariable, Namespace: req.Namespace, Name: req.Name, Body: v.Body()})
+	put := &command.PutDocument{Kind: command.KindVariable, Namespace: req.Namespace, Name: req.Name, Body: v.Body(), IfVersion: req.IfVersion}
+	r, index, err := req.Propose(put)
 	if err != nil {
 		return err
 	}

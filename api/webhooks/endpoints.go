@@ -20,14 +20,16 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			About: "Every matching event is sent to the URL at least once. An update restarts a stopped webhook. " +
 				"The secret and the headers are encrypted on the node that receives the request, " +
 				"which requires --secrets-key-file. If the URL's host changes, send them again.",
+			Query:  endpoint.Preconditions,
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced,
 			Body:   endpoint.Of[wire.WebhookSettings]().WithExample(endpoint.Object{"url": "https://example.com/windrow", "events": []string{"task.failure", "run."}}),
 			Replies: []endpoint.Reply{{Status: 201, About: "A new webhook.", Body: endpoint.Of[wire.Webhook]()},
 				{Status: 200, About: "Updated.", Body: endpoint.Of[wire.Webhook]()}}, Codes: []string{wire.CodeConflict, wire.CodeTooManyWebhooks, wire.CodeNoSecretsKey}},
 		{Method: "DELETE", Path: "/v1/webhooks/:name", Do: h.deleteWebhook, Tag: "webhooks", Needs: auth.Connections, Summary: "Delete a webhook",
 			About:   "Also drops events that are not delivered yet.",
+			Query:   []string{"if_match"},
 			Traits:  endpoint.Writes | endpoint.Namespaced,
-			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeNotFound}},
+			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeConflict, wire.CodeNotFound}},
 		{Method: "GET", Path: "/v1/webhooks/:name/deliveries", Do: h.listDeliveries, Tag: "webhooks", Needs: auth.Read, Summary: "List delivery attempts",
 			About:  "Returns the newest 100 attempts, newest first. New attempts appear after about a second.",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,

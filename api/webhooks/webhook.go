@@ -155,7 +155,7 @@ func (h *Handlers) sealWebhook(namespace, name string, ask *wire.WebhookSettings
 
 // deleteWebhook deletes a webhook with its undelivered events.
 func (h *Handlers) deleteWebhook(req *endpoint.Request) error {
-	if _, _, err := req.Propose(&command.DeleteDocument{Kind: command.KindWebhook, Namespace: req.Namespace, Name: req.Name}); err != nil {
+	if _, err := req.Delete(command.KindWebhook, req.Name); err != nil {
 		return err
 	}
 	return req.SendNothing()

@@ -27,7 +27,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			About: "Creates a new version for future runs; unfinished runs keep theirs. Submitting the newest definition again changes nothing. " +
 				"The workflow's schedule has the workflow's name. " +
 				"With ?dry_run=true, the definition is only checked. With If-Match: \"3\", the request fails unless version 3 is the newest.",
-			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: []string{"dry_run", "if_match"},
+			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: []string{"dry_run", "if_match", "if_none_match"},
 			Body: &endpoint.Content{Types: append([]string{wire.TypeJSON}, yamlTypes...), JSON: reflect.TypeFor[wire.WorkflowDefinition](),
 				Example: endpoint.Object{"tasks": endpoint.Object{
 					"extract": endpoint.Object{"task": "echo.main", "input": endpoint.Object{"rows": 3}},

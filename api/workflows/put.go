@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gofiber/fiber/v2"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -22,10 +21,6 @@ const maxDefinition = 16 << 20
 // equals the newest version, nothing changes (200).
 func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 	dry, err := req.Flag("dry_run")
-	if err != nil {
-		return err
-	}
-	ifVersion, err := ifMatch(req)
 	if err != nil {
 		return err
 	}
@@ -53,13 +48,20 @@ func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 		return err
 	}
 	if dry {
+		current := uint32(command.NoVersion)
+		if stored, ok := h.backend.Document(command.KindWorkflow, req.Namespace, req.Name, 0); ok {
+			current = stored.Version
+		}
+		if err := req.CheckVersion(req.Name, current); err != nil {
+			return err
+		}
 		w, err := h.submitter.Workflow(req.Context, req.Namespace, req.Name, text, &d)
 		if err != nil {
 			return err
 		}
 		return req.Send(http.StatusOK, &wire.Workflow{Name: req.Name, Description: d.Description, Tags: d.Tags, Definition: text, TaskCount: w.Doc.Tasks})
 	}
-	r, err := h.save(req, text, &d, ifVersion)
+	r, err := h.save(req, text, &d)
 	if err != nil {
 		return err
 	}
@@ -91,29 +93,15 @@ func readDefinition(body *endpoint.Body, isYAML bool) ([]byte, error) {
 // yamlTypes lists the content types of YAML. The first one is registered.
 var yamlTypes = []string{wire.TypeYAML, "application/x-yaml", "text/yaml"}
 
-// ifMatch returns the version in the header If-Match, which must be the newest.
-// It returns 0 for any version.
-func ifMatch(req *endpoint.Request) (uint32, error) {
-	text := strings.Trim(strings.TrimPrefix(strings.TrimSpace(req.Header(fiber.HeaderIfMatch)), "W/"), `"`)
-	if text == "" || text == "*" {
-		return 0, nil
-	}
-	n, err := strconv.ParseUint(text, 10, 31)
-	if err != nil || n == 0 {
-		return 0, submit.Refuse(wire.CodeBadRequest, "If-Match: %s is not a valid version: use the version that you read, such as %q", endpoint.Clip(text), "3")
-	}
-	return uint32(n), nil
-}
-
 // save stores a version of a workflow with its schedule, or nothing. It tries again if the
 // schedule had a tick in between.
-func (h *Handlers) save(req *endpoint.Request, text []byte, d *wire.WorkflowDefinition, ifVersion uint32) (command.Result, error) {
+func (h *Handlers) save(req *endpoint.Request, text []byte, d *wire.WorkflowDefinition) (command.Result, error) {
 	for range endpoint.ChangeTries {
 		w, err := h.submitter.Workflow(req.Context, req.Namespace, req.Name, text, d)
 		if err != nil {
 			return command.Result{}, err
 		}
-		r, index, err := req.ProposeAll(w.Commands(ifVersion))
+		r, index, err := req.ProposeAll(w.Commands(req.IfVersion))
 		req.CatchUp(index)
 		if r.Code != command.CodeConflict || !w.Outdated() {
 			return r, err

@@ -183,9 +183,6 @@ func (c *Catalog) Delete(k Key, version uint32) (gone []*command.Document) {
 		return hit
 	})
 	c.renamed(e, newest)
-	if command.IsSetting(k.Kind) && len(e.Versions) == 0 {
-		c.Forget(k)
-	}
 	return gone
 }
 

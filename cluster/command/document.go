@@ -36,7 +36,7 @@ const SecretsKeyName = "active"
 
 // IsSetting reports whether a kind is a setting: a variable, secret or
 // connection. Users may have thousands of them. Their number and size are
-// limited, and a deleted one leaves nothing behind.
+// limited.
 func IsSetting(kind string) bool {
 	return kind == KindVariable || kind == KindSecret || kind == KindConnection
 }

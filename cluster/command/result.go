@@ -73,6 +73,14 @@ func Refuse(code Code, reason string, details ...any) *Result {
 	return RefuseFor(code, queue.NewReason(reason, details...))
 }
 
+// VersionConflict returns the result of a command that expected another version of a document, or none.
+func VersionConflict(name string, expected uint32) *Result {
+	if expected == NoVersion {
+		return Refuse(CodeConflict, "document_exists", name)
+	}
+	return Refuse(CodeConflict, "version_outdated", expected)
+}
+
 // RefuseFor works like Refuse for an existing reason.
 func RefuseFor(code Code, why queue.Reason) *Result {
 	return &Result{Code: code, Detail: why.String(), Reason: why}

@@ -67,7 +67,7 @@ func (dc *documents) admitVersion(c *command.PutDocument, newest *command.Docume
 		current = newest.Version
 	}
 	if c.IfVersion != 0 && c.IfVersion != current {
-		return command.Refuse(command.CodeConflict, "version_outdated", c.IfVersion)
+		return command.VersionConflict(c.Name, c.IfVersion)
 	}
 	return nil
 }
@@ -206,9 +206,7 @@ func (dc *documents) deleteDocument(c *command.DeleteDocument) command.Result {
 	case command.KindPool:
 		dc.queues.limits.Forget(limit.Name{Kind: limit.Pool, Namespace: c.Namespace, Name: c.Name})
 	}
-	if !command.IsSetting(c.Kind) {
-		dc.saveLastVersion(e)
-	}
+	dc.saveLastVersion(e)
 	if c.Kind == command.KindWorkflow {
 		l := dc.runTable.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
 		if dc.workflows.updateRunQueue(l); e.Newest() == nil {

@@ -39,6 +39,9 @@ func TestVariables(t *testing.T) {
 			t.Errorf("%+v of version %d", v, d.Version)
 		}
 	}
+	r.now += nameKept + 1
+	r.entry(&command.Continue{})
+	r.m.WriteChanges()
 	for k := range r.sink {
 		if k[2] == keys.KindDocument && strings.Contains(k, "\x01c") {
 			t.Error("a removed variable leaves a record")

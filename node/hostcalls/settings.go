@@ -3,6 +3,7 @@ package hostcalls
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
@@ -54,16 +55,19 @@ func (c clusterCalls) declaring(ctx context.Context, task queue.ID, fence queue.
 // SetVariable implements capability.Settings.
 func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) error {
 	var ask struct {
-		Name string `json:"name"`
+		Name     string `json:"name"`
+		IfAbsent bool   `json:"if_absent"`
 		wire.VariableSettings
 	}
 	if err := json.Unmarshal(request, &ask); err != nil {
-		return fmt.Errorf("SET_VARIABLE accepts {name, value, description}: %w", err)
+		return fmt.Errorf("SET_VARIABLE accepts {name, value, description, if_absent}: %w", err)
 	}
 	spec, err := c.declaring(ctx, task, fence, "variables")
 	switch {
 	case err != nil:
 		return err
+	case ask.Value == nil && ask.IfAbsent:
+		return errors.New("SET_VARIABLE with if_absent needs a value")
 	case ask.Value == nil && c.secrets.Variable(spec.Namespace, ask.Name) == nil:
 		return nil
 	case ask.Value == nil:
@@ -77,7 +81,15 @@ func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queu
 		return err
 	}
 	v := command.Variable{Value: ask.Value, Description: ask.Description}
-	return c.propose(ctx, task, "variable", &command.PutDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Body: v.Body()})
+	put := &command.PutDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Body: v.Body()}
+	if ask.IfAbsent {
+		put.IfVersion = command.NoVersion
+	}
+	r, _, err := c.server.Propose(ctx, put)
+	if ask.IfAbsent && r.Code == command.CodeConflict {
+		return nil // the existing value stays
+	}
+	return c.refusal(task, "variable", put, &r, err)
 }
 
 // Environment implements capability.Settings.

@@ -44,7 +44,7 @@ const (
 	OpSteps       int32 = 34 // {run, step, results, after}: returns the steps of a run, or one step with the items of its map
 	OpResult      int32 = 35 // {task, offset}: returns a part of a result that STEPS has left out
 	OpTrigger     int32 = 36 // {workflow, params, logical_date, labels, note}: starts a run of a workflow now; returns its id
-	OpSetVariable int32 = 37 // {name, value, description}: stores a variable, or deletes it if there is no value
+	OpSetVariable int32 = 37 // {name, value, description, if_absent}: stores a variable, or deletes it if there is no value
 	OpShared      int32 = 38 // a decimal number, counting from 0: returns the next piece of the files that the run shares, or nothing at their end
 	OpShare       int32 = 39 // the next piece of the attempt's changes of these files; they take effect together with its result
 	OpWait        int32 = 40 // {runs, any, signals, after, cancelled}: waits without a worker slot; returns the envelope of the attempt that continues

@@ -19,4 +19,6 @@ func (r *Route) UnmarshalJSON(b []byte) error { return unmarshal(b, r) }
 // first route that matches a task applies.
 type Routes struct {
 	Routes []Route `json:"routes" max:"256"`
+	// Version changes with every update, and is omitted if no list is stored. In a request, it works like If-Match.
+	Version uint32 `json:"version,omitempty"`
 }

@@ -10,18 +10,18 @@ import (
 func (s *suite) routes() {
 	t := s.T
 	ctx := bounded(t)
-	before := must[[]wire.Route](t)(s.c.Routes.List(ctx))
+	before := must[*wire.Routes](t)(s.c.Routes.Get(ctx)).Routes
 	defer func() {
 		if _, err := s.c.Routes.Put(bounded(t), before); err != nil {
 			t.Error(err)
 		}
 	}()
 	queue := "suite-" + strings.ToLower(windrow.NewIdempotencyKey())
-	set := must[[]wire.Route](t)(s.c.Routes.Put(ctx, []wire.Route{
+	set := must[*wire.Routes](t)(s.c.Routes.Put(ctx, []wire.Route{
 		{Match: "suite-ech?.m*", Call: wire.Call{Queue: queue, Priority: new(8)}},
 		{Match: "suite-echo.*", Call: wire.Call{Queue: "never"}},
 	}))
-	if got := must[[]wire.Route](t)(s.c.Routes.List(ctx)); len(set) != 2 || len(got) != 2 || got[0].Match != "suite-ech?.m*" || got[0].Queue != queue {
+	if got := must[*wire.Routes](t)(s.c.Routes.Get(ctx)).Routes; len(set.Routes) != 2 || len(got) != 2 || got[0].Match != "suite-ech?.m*" || got[0].Queue != queue {
 		t.Fatalf("set %+v, then %+v", set, got)
 	}
 	made := must[*wire.Submitted](t)(s.c.Tasks.Submit(ctx, wire.Call{Task: "suite-echo.main"}))

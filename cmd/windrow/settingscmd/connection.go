@@ -2,6 +2,7 @@ package settingscmd
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -245,13 +246,7 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 					return err
 				}
 			}
-			old, err := c.Connections.Get(cmd.Context(), args[0])
-			if err != nil && !windrow.IsNotFound(err) {
-				return err
-			} else if err == nil && !cmd.Flags().Changed("module") { // a new password must not open it to all modules
-				settings.Modules = old.Modules
-			}
-			made, err := c.Connections.Put(cmd.Context(), args[0], settings)
+			old, made, err := replaceConnection(cmd.Context(), c, args[0], settings, !cmd.Flags().Changed("module"))
 			if len(args) == 1 && settings.Host == "" && settings.Type == "" {
 				err = cli.HintIf(err, wire.CodeInvalidField, "Add the address, also for an update: windrow connection put "+args[0]+" URL")
 			}
@@ -305,4 +300,24 @@ func (g *group) readPassword(prompt string) (string, error) {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
 	return string(password), nil
+}
+
+// replaceConnection stores a connection, and also returns the one that it replaces, if any. keepModules
+// carries over the list of allowed modules, so that a new password does not open the connection to all of them.
+func replaceConnection(
+	ctx context.Context, c *windrow.Client, name string, settings wire.ConnectionSettings, keepModules bool,
+) (old, saved *wire.Connection, err error) {
+	err = windrow.RetryOnConflict(ctx, func() (err error) {
+		old, err = c.Connections.Get(ctx, name)
+		if err != nil && !windrow.IsNotFound(err) {
+			return err
+		}
+		current := cmp.Or(old, &wire.Connection{})
+		if keepModules {
+			settings.Modules = current.Modules
+		}
+		saved, err = c.Connections.Put(ctx, name, settings, windrow.IfVersion(current.Version))
+		return err
+	})
+	return old, saved, err
 }

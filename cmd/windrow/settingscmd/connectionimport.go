@@ -92,10 +92,16 @@ func (g *group) importConnections(cmd *cobra.Command, list []airflow.Connection,
 			results[i].Result = "exists"
 			continue
 		case err == nil:
-			_, err = c.Connections.Put(cmd.Context(), list[i].Name, list[i].Settings)
+			_, err = c.Connections.Put(cmd.Context(), list[i].Name, list[i].Settings, importOptions(existing)...)
+		}
+		if existing == "skip" && windrow.HasCode(err, wire.CodeConflict) {
+			results[i].Result = "exists"
+			continue
 		}
 		if err != nil {
-			if refusal, ok := errors.AsType[*windrow.APIError](err); list[i].Err == nil && (!ok || refusal.Field == "" && refusal.Code != wire.CodeBadRequest) {
+			refusal, refused := errors.AsType[*windrow.APIError](err)
+			invalid := refused && (refusal.Field != "" || refusal.Code == wire.CodeBadRequest)
+			if list[i].Err == nil && !invalid {
 				return err // the other connections would fail in the same way
 			}
 			results[i].Result, results[i].Reason = "skipped", err.Error()

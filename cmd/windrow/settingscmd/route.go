@@ -1,6 +1,7 @@
 package settingscmd
 
 import (
+	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -35,7 +36,7 @@ func (g *group) routeList() *cobra.Command {
 		Example: "  windrow queue route list",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			routes, err := c.Routes.List(cmd.Context())
+			routes, err := c.Routes.Get(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -44,13 +45,13 @@ func (g *group) routeList() *cobra.Command {
 	}
 }
 
-func (g *group) showRoutes(routes []wire.Route) error {
+func (g *group) showRoutes(list *wire.Routes) error {
 	if g.app.JSON() {
-		return g.app.PrintJSON(wire.Routes{Routes: routes})
+		return g.app.PrintJSON(list)
 	}
 	t := terminal.NewTable("MATCH", "QUEUE", ">PRIORITY", "OTHERS")
-	for i := range routes {
-		r := &routes[i]
+	for i := range list.Routes {
+		r := &list.Routes[i]
 		priority := ""
 		if r.Priority != nil {
 			priority = fmt.Sprint(*r.Priority)
@@ -105,21 +106,10 @@ func (g *group) routeSet() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			routes, err := c.Routes.List(cmd.Context())
+			routes, err := updateRoutes(cmd.Context(), c, func(routes []wire.Route) ([]wire.Route, error) {
+				return withRoute(routes, &route, f.first), nil
+			})
 			if err != nil {
-				return err
-			}
-			at := slices.IndexFunc(routes, func(r wire.Route) bool { return r.Match == route.Match })
-			switch {
-			case f.first:
-				routes = slices.DeleteFunc(routes, func(r wire.Route) bool { return r.Match == route.Match })
-				routes = slices.Insert(routes, 0, route)
-			case at >= 0:
-				routes[at] = route
-			default:
-				routes = append(routes, route)
-			}
-			if routes, err = c.Routes.Put(cmd.Context(), routes); err != nil {
 				return err
 			}
 			return g.showRoutes(routes)
@@ -139,18 +129,50 @@ func (g *group) routeRemove() *cobra.Command {
 		Example: "  windrow queue route remove 'etl.*'",
 		Args:    cli.ArgCount(1, 1),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			routes, err := c.Routes.List(cmd.Context())
+			found := false // in any try: the client may have repeated a request that had already removed the route
+			_, err := updateRoutes(cmd.Context(), c, func(routes []wire.Route) ([]wire.Route, error) {
+				matches := func(r wire.Route) bool { return r.Match == args[0] }
+				found = found || slices.ContainsFunc(routes, matches)
+				if !found {
+					return nil, cli.Usagef("no route for %s: `windrow queue route list` lists all routes", terminal.Quote(args[0]))
+				}
+				return slices.DeleteFunc(routes, matches), nil
+			})
 			if err != nil {
-				return err
-			}
-			left := slices.DeleteFunc(slices.Clone(routes), func(r wire.Route) bool { return r.Match == args[0] })
-			if len(left) == len(routes) {
-				return cli.Usagef("no route for %s: `windrow queue route list` lists all routes", terminal.Quote(args[0]))
-			}
-			if _, err := c.Routes.Put(cmd.Context(), left); err != nil {
 				return err
 			}
 			return g.app.Removed(args[0], "route "+args[0])
 		}),
 	}
+}
+
+// withRoute replaces the route with the same pattern, or appends a new one. With first, it moves to the front.
+func withRoute(routes []wire.Route, route *wire.Route, first bool) []wire.Route {
+	same := func(r wire.Route) bool { return r.Match == route.Match }
+	if first {
+		return slices.Insert(slices.DeleteFunc(routes, same), 0, *route)
+	}
+	if at := slices.IndexFunc(routes, same); at >= 0 {
+		routes[at] = *route
+		return routes
+	}
+	return append(routes, *route)
+}
+
+// updateRoutes applies a change to the current routes. The cluster stores them as one list,
+// so it starts again if somebody else has changed any route in the meantime.
+func updateRoutes(ctx context.Context, c *windrow.Client, change func([]wire.Route) ([]wire.Route, error)) (saved *wire.Routes, err error) {
+	err = windrow.RetryOnConflict(ctx, func() error {
+		old, err := c.Routes.Get(ctx)
+		if err != nil {
+			return err
+		}
+		routes, err := change(old.Routes)
+		if err != nil {
+			return err
+		}
+		saved, err = c.Routes.Put(ctx, routes, windrow.IfVersion(old.Version))
+		return err
+	})
+	return saved, err
 }

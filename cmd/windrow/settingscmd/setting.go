@@ -22,7 +22,7 @@ type group struct{ app *cli.App }
 type settingService[T any] interface {
 	List(ctx context.Context) iter.Seq2[T, error]
 	Get(ctx context.Context, name string) (*T, error)
-	Delete(ctx context.Context, name string) error
+	Delete(ctx context.Context, name string, options ...windrow.WriteOption) error
 }
 
 // settingCommands contains the common parts of the commands for variables,
@@ -146,4 +146,12 @@ func (g *group) secretPut(known cli.Names) *cobra.Command {
 	cmd.Flags().StringSliceVar(&modules, "module", nil, "`MODULES` whose code may read the secret, * for all, '' for none (default unchanged)")
 	cmd.Flags().StringVar(&about, "description", "", "description `TEXT`")
 	return cmd
+}
+
+// importOptions makes the server enforce the flag --existing, also for a setting that is created during the import.
+func importOptions(existing string) []windrow.WriteOption {
+	if existing == "overwrite" {
+		return nil
+	}
+	return []windrow.WriteOption{windrow.IfVersion(0)}
 }

@@ -215,7 +215,10 @@ func (g *group) importVariables(cmd *cobra.Command, all map[string]json.RawMessa
 		if d, ok := asDescribed(all[key]); ok {
 			set.Value, set.Description = d.Value, d.Description
 		}
-		if _, err := c.Variables.Put(cmd.Context(), key, set); err != nil {
+		_, err := c.Variables.Put(cmd.Context(), key, set, importOptions(existing)...)
+		if existing == "skip" && windrow.HasCode(err, wire.CodeConflict) {
+			delete(all, key)
+		} else if err != nil {
 			return fmt.Errorf("set variable %s: %w", key, err)
 		}
 	}

@@ -364,7 +364,10 @@ func (g *group) putSchedules(ctx context.Context, list []namedSchedule, dry bool
 	if err != nil {
 		return err
 	}
-	put, done := c.Schedules.Put, "is saved"
+	put := func(ctx context.Context, name string, d wire.ScheduleDefinition) (*wire.Schedule, error) {
+		return c.Schedules.Put(ctx, name, d)
+	}
+	done := "is saved"
 	if dry {
 		put, done = c.Schedules.Check, "is valid"
 	}

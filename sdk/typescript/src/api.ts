@@ -1350,6 +1350,8 @@ export interface Route {
 /** Routes is the body of PUT /v1/routes and the response to GET /v1/routes. The first route that matches a task applies. */
 export interface Routes {
   routes: Route[];
+  /** `version` changes with every update, and is omitted if no list is stored. In a request, it works like If-Match. */
+  version?: number;
 }
 
 /** Run is a submitted canvas or a run of a workflow, as GET /v1/runs/{id} returns it. Lists omit `result` and `tasks`. */

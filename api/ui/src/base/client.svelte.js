@@ -15,6 +15,15 @@ export class Problem extends Error {
   }
 }
 
+/** ABSENT is the version of an object that does not exist. */
+export const ABSENT = 0;
+
+/** ifVersion returns the headers that make a write fail if somebody else has changed the object since it had this version. */
+export function ifVersion(version) {
+  if (version === undefined) return {};
+  return version === ABSENT ? { 'If-None-Match': '*' } : { 'If-Match': `"${version}"` };
+}
+
 class Client {
   token = $state(sessionStorage.getItem(TOKEN) ?? '');
   /** refused is true while the node requires another token. */
@@ -98,8 +107,10 @@ class Client {
     return (await this.fetch(path, { method: 'POST', query, headers, body: JSON.stringify(body) })).json();
   }
 
-  async put(path, body) {
-    return (await this.fetch(path, { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })).json();
+  /** put replaces an object. version is the one that the user has seen; see ifVersion. */
+  async put(path, body, version) {
+    const headers = { 'Content-Type': 'application/json', ...ifVersion(version) };
+    return (await this.fetch(path, { method: 'PUT', headers, body: JSON.stringify(body) })).json();
   }
 
   /** download saves a response as a file. A plain link could not send the token. */
@@ -107,8 +118,8 @@ class Client {
     save(name, await (await this.fetch(path, { query })).blob());
   }
 
-  async remove(path) {
-    await this.fetch(path, { method: 'DELETE' });
+  async remove(path, version) {
+    await this.fetch(path, { method: 'DELETE', headers: ifVersion(version) });
   }
 }
 

@@ -75,7 +75,7 @@
     {#key chosen.name}<SchedulePanel schedule={chosen} text={when(chosen.definition)} ondone={schedules.refresh} onedit={() => dialog.ask(chosen)} onclose={() => route.go('calendar')} />{/key}
   {/if}
 </div>
-<ScheduleDialog bind:this={dialog} names={sorted.map((s) => s.name)} ondone={schedules.refresh} />
+<ScheduleDialog bind:this={dialog} ondone={schedules.refresh} />
 
 <style>
   .view {

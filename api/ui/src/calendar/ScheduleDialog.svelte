@@ -1,5 +1,5 @@
 <script>
-  import { client } from '../base/client.svelte.js';
+  import { ABSENT, client } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
   import Form from '../base/Form.svelte';
@@ -9,7 +9,7 @@
   import NextTimes from './NextTimes.svelte';
 
   // Creates or changes a schedule: what it starts, and when.
-  let { names, ondone } = $props();
+  let { ondone } = $props();
 
   let open = $state(false);
   let old = $state.raw();
@@ -80,13 +80,12 @@
     busy = true;
     fault = '';
     try {
-      if (!old && names.includes(name)) throw new Error(`A schedule ${name} already exists: edit it, or choose another name.`);
       if (!kept) input = form?.value() ?? input;
       const path = `schedules/${encodeURIComponent(name)}`;
       const before = old?.definition;
-      await client.put(path, definition);
+      const saved = await client.put(path, definition, old ? old.version : ABSENT);
       const undo = async () => {
-        await (before ? client.put(path, before) : client.remove(path));
+        await (before ? client.put(path, before, saved.version) : client.remove(path, saved.version));
         ondone();
       };
       toasts.show(old ? `Saved ${name}` : `Created ${name}`, { undo });

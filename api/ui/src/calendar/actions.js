@@ -3,7 +3,7 @@ import Pencil from '@lucide/svelte/icons/pencil';
 import Play from '@lucide/svelte/icons/play';
 import Resume from '@lucide/svelte/icons/step-forward';
 import Trash from '@lucide/svelte/icons/trash-2';
-import { client } from '../base/client.svelte.js';
+import { ABSENT, client } from '../base/client.svelte.js';
 import { ask } from '../base/confirm.svelte.js';
 import { overview } from '../base/overview.svelte.js';
 import { route } from '../base/route.svelte.js';
@@ -46,9 +46,9 @@ const remove = (s, done) =>
     action: 'Delete',
     danger: true,
     run: async () => {
-      await client.remove(path(s));
+      await client.remove(path(s), s.version);
       const undo = async () => {
-        await client.put(path(s), s.definition);
+        await client.put(path(s), s.definition, ABSENT);
         if (s.paused) await client.post(`${path(s)}/pause`, {});
         done();
       };

@@ -41,13 +41,13 @@
       command,
       action: 'Save and test',
       run: async (name, values, type) => {
-        await put('connections', name, settingsOf(type, values, c), c ? null : undefined, list.refresh);
+        await put({ path: 'connections', name, body: settingsOf(type, values, c), old: c, done: list.refresh });
         test(name);
       },
     });
   const menu = (c) => [
     { text: 'Edit', icon: Pencil, run: () => edit(c) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'connections', kind: 'connection', name: c.name, text: 'Tasks that use this connection fail from then on.', done: list.refresh }) },
+    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'connections', kind: 'connection', name: c.name, version: c.version, text: 'Tasks that use this connection fail from then on.', done: list.refresh }) },
   ];
   const outcome = (r) => (r.ok ? `Works: ${r.server_version || 'connected'} ${r.tls ? 'with' : 'without'} TLS, ${span(r.took_ms)}` : r.error);
 </script>

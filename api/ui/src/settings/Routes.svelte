@@ -4,7 +4,7 @@
   import Split from '@lucide/svelte/icons/split';
   import Trash from '@lucide/svelte/icons/trash-2';
   import Up from '@lucide/svelte/icons/arrow-up';
-  import { client } from '../base/client.svelte.js';
+  import { ABSENT, client } from '../base/client.svelte.js';
   import { Live } from '../base/live.svelte.js';
   import Menu from '../base/Menu.svelte';
   import { toasts } from '../base/toasts.svelte.js';
@@ -12,8 +12,9 @@
   import SettingDialog from './SettingDialog.svelte';
   import { quoted } from './settings.js';
 
-  const list = new Live(async (signal) => (await client.get('routes', {}, signal)).routes, { every: 15_000 });
+  const list = new Live((signal) => client.get('routes', {}, signal), { every: 15_000 });
   $effect(() => list.start());
+  const routes = $derived(list.data?.routes);
   let dialog = $state();
 
   // These options have a field. All others are edited as JSON.
@@ -28,18 +29,15 @@
   const schema = () => ({ required: ['match'], properties: { match: { title: 'Tasks', type: 'string', description: 'A pattern such as etl.*' }, ...FIELDS, rest: { title: 'Other options', type: 'object' } } });
   const flags = (r) => Object.keys(FIELDS).filter((k) => r[k] !== undefined).map((k) => `--${k.replace('_', '-')} ${quoted(r[k])}`).join(' ');
 
-  // All routes are stored together.
-  async function save(routes, text) {
-    const before = list.data;
-    const store = async (all) => {
-      await client.put('routes', { routes: all });
-      list.refresh();
-    };
-    await store(routes);
-    toasts.show(text, { undo: () => store(before) });
+  // All routes are stored together. before is the list, with its version, on which the change is based.
+  async function save(before, changed, text) {
+    const store = (all, version) => client.put('routes', { routes: all }, version).finally(list.refresh);
+    const saved = await store(changed, before.version ?? ABSENT);
+    toasts.show(text, { undo: () => store(before.routes, saved.version) });
   }
 
   function edit(r) {
+    const before = list.data;
     const { match, ...options } = r ?? {};
     const known = Object.fromEntries(Object.entries(options).filter(([k]) => k in FIELDS));
     const rest = Object.fromEntries(Object.entries(options).filter(([k]) => !(k in FIELDS)));
@@ -51,27 +49,27 @@
       command: (_, v) => `windrow queue route set ${quoted(v.match ?? 'PATTERN')} ${flags(v)}`,
       run: (_, { rest: other, ...v }) => {
         const next = { ...v, ...other };
-        return save(r ? list.data.map((x) => (x.match === match ? next : x)) : [...list.data, next], `Saved the route ${v.match}`);
+        return save(before, r ? before.routes.map((x) => (x.match === match ? next : x)) : [...before.routes, next], `Saved the route ${v.match}`);
       },
     });
   }
 
   const quietly = (change) => change.catch((f) => toasts.fail(f));
   function move(r, by) {
-    const all = list.data.filter((x) => x !== r);
-    all.splice(list.data.indexOf(r) + by, 0, r);
-    quietly(save(all, `Moved the route ${r.match}`));
+    const all = routes.filter((x) => x !== r);
+    all.splice(routes.indexOf(r) + by, 0, r);
+    quietly(save(list.data, all, `Moved the route ${r.match}`));
   }
   const menu = (r) => [
     { text: 'Edit', icon: Pencil, run: () => edit(r) },
-    { text: 'Move up', icon: Up, disabled: list.data[0] === r, run: () => move(r, -1) },
-    { text: 'Move down', icon: Down, disabled: list.data.at(-1) === r, run: () => move(r, 1) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => quietly(save(list.data.filter((x) => x !== r), `Deleted the route ${r.match}`)) },
+    { text: 'Move up', icon: Up, disabled: routes[0] === r, run: () => move(r, -1) },
+    { text: 'Move down', icon: Down, disabled: routes.at(-1) === r, run: () => move(r, 1) },
+    { text: 'Delete', icon: Trash, danger: true, run: () => quietly(save(list.data, routes.filter((x) => x !== r), `Deleted the route ${r.match}`)) },
   ];
   const options = (r) => Object.entries(r).filter(([k]) => k !== 'match');
 </script>
 
-<Listed {list} title="Routes" add="New route" onadd={() => edit()} icon={Split} about="A route gives options to tasks by their names, such as a queue for all tasks of a module." heads={['Tasks', 'Options']}>
+<Listed list={{ data: routes, fault: list.fault }} title="Routes" add="New route" onadd={() => edit()} icon={Split} about="A route gives options to tasks by their names, such as a queue for all tasks of a module." heads={['Tasks', 'Options']}>
   {#snippet row(r)}
     <tr>
       <td class="mono match">{r.match}</td>

@@ -31,11 +31,11 @@
       schema,
       initial: s && { description: s.description, modules: s.modules?.join(', ') },
       command: (name) => `windrow secret put ${name} --file FILE`,
-      run: (name, values) => put('secrets', name, bodyOf(values), s ? null : undefined, list.refresh),
+      run: (name, values) => put({ path: 'secrets', name, body: bodyOf(values), old: s, done: list.refresh }),
     });
   const menu = (s) => [
     { text: 'Replace', icon: Pencil, run: () => edit(s) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'secrets', kind: 'secret', name: s.name, text: 'Connections and tasks that use this secret fail from then on.', done: list.refresh }) },
+    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'secrets', kind: 'secret', name: s.name, version: s.version, text: 'Connections and tasks that use this secret fail from then on.', done: list.refresh }) },
   ];
 </script>
 

@@ -35,11 +35,11 @@
       schema,
       initial: v && { value: text(v.value), description: v.description },
       command: (name, values) => `windrow variable put ${name} ${quoted(values.value ?? 'VALUE')}`,
-      run: (name, values) => put('variables', name, { ...values, value: parsed(values.value) }, before(v), list.refresh),
+      run: (name, values) => put({ path: 'variables', name, body: { ...values, value: parsed(values.value) }, old: v, before: before(v), done: list.refresh }),
     });
   const menu = (v) => [
     { text: 'Edit', icon: Pencil, run: () => edit(v) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'variables', kind: 'variable', name: v.key, text: 'Workflows that read this variable fail from then on.', before: before(v), done: list.refresh }) },
+    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'variables', kind: 'variable', name: v.key, version: v.version, text: 'Workflows that read this variable fail from then on.', before: before(v), done: list.refresh }) },
   ];
 </script>
 

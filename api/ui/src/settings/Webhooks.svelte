@@ -45,7 +45,7 @@
       schema,
       initial: h && valuesOf(h),
       command: (name, v) => `windrow webhook put ${name} ${quoted(v.url ?? 'URL')} --events ${(v.events ?? '').replaceAll(' ', '')}${v.connection ? ` --connection ${v.connection}` : ''}`,
-      run: (name, values) => put('webhooks', name, bodyOf(values, h), h && (values.secret ? null : bodyOf(valuesOf(h), h)), list.refresh),
+      run: (name, values) => put({ path: 'webhooks', name, body: bodyOf(values, h), old: h, before: h && !values.secret && bodyOf(valuesOf(h), h), done: list.refresh }),
     });
 
   async function test(h) {
@@ -60,7 +60,7 @@
   }
   const menu = (h) => [
     { text: 'Edit', icon: Pencil, run: () => edit(h) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'webhooks', kind: 'webhook', name: h.name, text: 'Events that are not delivered yet are dropped.', done: list.refresh }) },
+    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'webhooks', kind: 'webhook', name: h.name, version: h.version, text: 'Events that are not delivered yet are dropped.', done: list.refresh }) },
   ];
 </script>
 

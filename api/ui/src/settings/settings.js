@@ -1,4 +1,4 @@
-import { client } from '../base/client.svelte.js';
+import { ABSENT, client } from '../base/client.svelte.js';
 import { ask } from '../base/confirm.svelte.js';
 import { Live } from '../base/live.svelte.js';
 import { toasts } from '../base/toasts.svelte.js';
@@ -15,32 +15,32 @@ export const listOf = (path) => new Live((signal) => client.all(path, signal), {
 const urlOf = (path, name) => `${path}/${encodeURIComponent(name)}`;
 
 /**
- * put saves a setting. before is the body that restores the former one. Without
- * it, the undo deletes the setting; if before is null, there is no undo.
+ * put saves a setting. old is the setting that the form was filled from, if it is not new.
+ * before is the body that restores old; without it, an update cannot be undone.
  */
-export async function put(path, name, body, before, done) {
-  if (before === undefined && (await client.all(path)).some((s) => (s.name ?? s.key) === name)) throw new Error(`${name} already exists. Edit it, or choose another name.`);
-  await client.put(urlOf(path, name), body);
+export async function put({ path, name, body, old, before, done }) {
+  const url = urlOf(path, name);
+  // The list is also refreshed after a conflict, so that the next edit starts from the current version.
+  const saved = await client.put(url, body, old ? old.version : ABSENT).finally(() => void done());
   const undo = async () => {
-    await (before ? client.put(urlOf(path, name), before) : client.remove(urlOf(path, name)));
+    await (old ? client.put(url, before, saved.version) : client.remove(url, saved.version));
     done();
   };
-  toasts.show(`Saved ${name}`, { undo: before === null ? undefined : undo });
-  done();
+  toasts.show(`Saved ${name}`, { undo: old && !before ? undefined : undo });
 }
 
 /** remove deletes a setting after a question. before is the body that restores it, if one exists. */
-export const remove = ({ path, name, kind, text, before, done }) =>
+export const remove = ({ path, name, version, kind, text, before, done }) =>
   ask({
     title: `Delete the ${kind} ${name}?`,
     text: before ? text : `${text} You cannot undo this.`,
-    command: `windrow ${kind} delete ${name}`,
+    command: `windrow ${kind} ${kind === 'webhook' ? 'remove' : 'delete'} ${name}`,
     action: 'Delete',
     danger: true,
     run: async () => {
-      await client.remove(urlOf(path, name));
+      await client.remove(urlOf(path, name), version);
       const undo = async () => {
-        await client.put(urlOf(path, name), before);
+        await client.put(urlOf(path, name), before, ABSENT);
         done();
       };
       toasts.show(`Deleted ${name}`, { undo: before && undo });

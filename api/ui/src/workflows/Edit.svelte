@@ -1,5 +1,5 @@
 <script>
-  import { client } from '../base/client.svelte.js';
+  import { ABSENT, client, ifVersion } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
   import { many } from '../base/format.js';
@@ -36,7 +36,7 @@
   }
 
   const put = async (dry_run) =>
-    (await client.fetch(`workflows/${encodeURIComponent(name)}`, { method: 'PUT', query: { dry_run }, body: text, headers: { 'Content-Type': 'application/yaml', ...(old && !dry_run && { 'If-Match': `"${old.version}"` }) } })).json();
+    (await client.fetch(`workflows/${encodeURIComponent(name)}`, { method: 'PUT', query: { dry_run }, body: text, headers: { 'Content-Type': 'application/yaml', ...ifVersion(old ? old.version : ABSENT) } })).json();
 
   function typed() {
     checked = undefined;

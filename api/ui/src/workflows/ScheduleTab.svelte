@@ -31,12 +31,13 @@
   const timed = $derived(definition.cron || definition.every || texts.kind === 'other');
   const params = $derived(typeof before === 'object' ? before?.params : undefined);
 
-  async function put(schedule) {
-    const body = { ...workflow.definition, schedule };
+  // base is the version of the workflow to change. The request fails if there is a newer one.
+  async function put(schedule, base = workflow) {
+    const body = { ...base.definition, schedule };
     if (!schedule) delete body.schedule;
-    const got = await client.put(path, body);
+    const got = await client.put(path, body, base.version);
     await ondone();
-    return got;
+    return { version: got.version, definition: body };
   }
 
   async function save(event) {
@@ -45,7 +46,7 @@
     try {
       const old = before;
       const got = await put(params ? { ...definition, params } : definition);
-      toasts.show(`Saved the schedule as version ${got.version} of ${workflow.name}`, { undo: () => put(old) });
+      toasts.show(`Saved the schedule as version ${got.version} of ${workflow.name}`, { undo: () => put(old, got) });
     } catch (f) {
       toasts.fail(f);
     }
@@ -60,8 +61,8 @@
       action: 'Remove',
       run: async () => {
         const old = before;
-        await put();
-        toasts.show('Removed the schedule', { undo: () => put(old) });
+        const got = await put();
+        toasts.show('Removed the schedule', { undo: () => put(old, got) });
       },
     });
 </script>

@@ -45,9 +45,7 @@ class Variable:
 
     @classmethod
     def set(cls, key: str, value: Any, description: str | None = None, serialize_json: bool = False) -> None:
-        text = json.dumps(value, indent=2) if serialize_json else str(value)
-        check_data(text, f"the variable {key}")
-        _store({"name": key, "value": text, "description": description or ""})
+        _store(_variable(key, value, description, serialize_json))
 
     @classmethod
     def update(cls, key: str, value: Any, serialize_json: bool = False) -> None:
@@ -56,17 +54,25 @@ class Variable:
 
     @classmethod
     def setdefault(cls, key: str, default: Any, description: str | None = None, deserialize_json: bool = False) -> Any:
-        if lookup_variable(key) is not None:
-            return cls.get(key, deserialize_json=deserialize_json)
-        cls.set(key, default, description, deserialize_json)
-        return default
+        if lookup_variable(key) is None:
+            variable = _variable(key, default, description, deserialize_json)
+            _store({**variable, "if_absent": True})
+            if lookup_variable(key) == variable["value"]:  # otherwise, another task was faster
+                return default
+        return cls.get(key, deserialize_json=deserialize_json)
 
     @classmethod
     def delete(cls, key: str) -> None:
         _store({"name": key})
 
 
-def _store(variable: dict[str, str]) -> None:
+def _variable(key: str, value: Any, description: str | None, serialize_json: bool) -> dict[str, str]:
+    text = json.dumps(value, indent=2) if serialize_json else str(value)
+    check_data(text, f"the variable {key}")
+    return {"name": key, "value": text, "description": description or ""}
+
+
+def _store(variable: dict[str, Any]) -> None:
     try:
         _host.ask(_host.SET_VARIABLE, _json.encode(variable))
     except _host.HostError as e:
