@@ -89,7 +89,11 @@ func TestReasons_matchTheirSentences(t *testing.T) {
 		if !ok || call.Ellipsis.IsValid() {
 			return true
 		}
-		if i, ok := codeAt[types.ExprString(call.Fun)]; ok {
+		name := types.ExprString(call.Fun)
+		if name == "Refuse" && strings.Contains(at.Filename, "/command/") {
+			name = "command.Refuse"
+		}
+		if i, ok := codeAt[name]; ok {
 			code, _ := strconv.Unquote(types.ExprString(call.Args[i]))
 			if want, known := details[code]; !known || want != len(call.Args)-i-1 {
 				t.Errorf("%s: queue.Sentences has no reason %q with %d details", at, code, len(call.Args)-i-1)

@@ -186,7 +186,7 @@ func TestLog(t *testing.T) {
 		a.OnLog = func(b []byte) { got = append(got, b...) }
 		o := run(t, h, a)
 		if missing := c.n + 3 - c.streamed; missing > 0 {
-			notice := fmt.Sprintf("\n[windrow: the log is longer than 256 KiB; its end follows after the attempt]\n[windrow: %d bytes omitted]\n", missing)
+			notice := fmt.Sprintf("\n[windrow:truncated] the log is longer than 256 KiB; its end follows after the attempt\n[windrow:truncated] %d bytes omitted\n", missing)
 			before, after, ok := bytes.Cut(got, []byte(notice))
 			if !ok || len(after) != frame.MaxLogEnd || !bytes.HasSuffix(after, []byte("end")) {
 				t.Errorf("log %d: %d bytes before the notice and %d after it", c.n, len(before), len(after))

@@ -97,7 +97,7 @@ func TestGoGuest(t *testing.T) {
 	if o := run(t, h, chatter); o.OK || o.Error.Type != queue.ErrTimeout || !bytes.HasPrefix(log, []byte("line 0\nline 1\n")) {
 		t.Errorf("%+v, a log of %d bytes: %.50s", o.Error, len(log), log)
 	}
-	if _, end, cut := bytes.Cut(log, []byte(" bytes omitted]\n")); cut && len(end) != frame.MaxLogEnd || !cut && len(log) > DefaultMaxLog {
+	if _, end, cut := bytes.Cut(log, []byte(" bytes omitted\n")); cut && len(end) != frame.MaxLogEnd || !cut && len(log) > DefaultMaxLog {
 		t.Errorf("the log has %d bytes, %d at its end", len(log), len(end))
 	}
 	for _, c := range []struct{ input, want string }{

@@ -205,7 +205,7 @@ func (l *loop) logEnd(c *child, e *frame.LogEnd) bool {
 func (g *logState) tellCut(a *Attempt) {
 	if !g.cut {
 		g.cut = true
-		a.OnLog([]byte("\n[windrow: the log is longer than " + size(a.maxLog()) + "; its end follows after the attempt]\n"))
+		a.OnLog([]byte("\n" + truncatedTag + " the log is longer than " + size(a.maxLog()) + "; its end follows after the attempt\n"))
 	}
 }
 
@@ -215,7 +215,7 @@ func (g *logState) end(a *Attempt, e *frame.LogEnd) {
 	g.ended = true
 	if e.Missing > 0 {
 		g.tellCut(a)
-		a.OnLog([]byte("[windrow: " + strconv.FormatInt(e.Missing, 10) + " bytes omitted]\n"))
+		a.OnLog([]byte(truncatedTag + " " + strconv.FormatInt(e.Missing, 10) + " bytes omitted\n"))
 	}
 	a.OnLog(e.Data)
 }
@@ -241,3 +241,6 @@ func (c *child) lastProgress(j *job, seq uint64) {
 	}
 	c.late = nil
 }
+
+// truncatedTag starts each notice that a part of a log is missing. The web UI looks for it, so only the rest of a notice may change.
+const truncatedTag = "[windrow:truncated]"

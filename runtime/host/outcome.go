@@ -81,7 +81,10 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 	case frame.ExitOutput:
 		return tooLong(a)
 	case frame.ExitSoft:
-		message := strings.TrimSuffix("the task stopped after its soft timeout of "+a.SoftTimeout.String(), " of 0s") // a replay has none
+		message := "the task stopped after its soft timeout"
+		if a.SoftTimeout != 0 { // a replay has none
+			message += " of " + a.SoftTimeout.String()
+		}
 		return &queue.Error{Type: queue.ErrSoftTimeout, Message: message, Trace: text(r.Trace)}
 	case frame.ExitTimeout:
 		return &queue.Error{Type: queue.ErrTimeout, Message: tooLate(a)}

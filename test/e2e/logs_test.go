@@ -33,7 +33,7 @@ func TestLogs_longOnesKeepBothEnds(t *testing.T) {
 		got, err := io.ReadAll(r)
 		r.Close()
 		if text := string(got); err != nil || !strings.HasPrefix(text, "line 1\nline 2\n") || !strings.HasSuffix(text, "\nline 99999\nline 100000\n") ||
-			strings.Count(text, " bytes omitted]\n") != 1 {
+			strings.Count(text, " bytes omitted\n") != 1 {
 			t.Errorf("follow %v: %d bytes, %v: %.20s … %s", follow, len(got), err, got, got[max(0, len(got)-30):])
 		}
 	}

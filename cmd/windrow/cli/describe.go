@@ -121,15 +121,18 @@ func RunReason(r *wire.Run) string {
 	return r.FailedNode + ": " + text
 }
 
-// ByNodeName replaces the ids of a run's tasks in a text by the names of their
-// nodes.
+// ByNodeName replaces the ids of a run's tasks in a text by the names of their steps.
+// If the text already has the name, it shortens the id instead.
 func ByNodeName(r *wire.Run, text string) string {
+	words := strings.Fields(text)
 	for name, t := range r.Tasks {
-		if t.TaskID != "" && strings.Contains(text, t.TaskID) {
-			text = strings.ReplaceAll(text, " (task "+t.TaskID+")", "") // the text also has the name
-			text = strings.ReplaceAll(text, "task "+t.TaskID, name)
-			text = strings.ReplaceAll(text, t.TaskID, name)
+		if t.TaskID == "" {
+			continue
 		}
+		if slices.Contains(words, name) {
+			name = wire.ShortID(t.TaskID)
+		}
+		text = strings.ReplaceAll(text, t.TaskID, name)
 	}
 	return text
 }

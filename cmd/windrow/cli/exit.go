@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/backup/s3"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Exit codes, which scripts rely on.
@@ -127,7 +128,7 @@ func (a *App) Explain(ctx context.Context, err error) Report {
 		}
 	}
 	if refused, ok := errors.AsType[*windrow.APIError](err); ok {
-		return refusal(refused)
+		return refusal(refused, a.Path)
 	}
 	return Report{Code: storageExitCode(err), Summary: err.Error()}
 }
@@ -150,19 +151,19 @@ func storageExitCode(err error) int {
 
 // refusal returns the exit code and the text for an error response of the
 // server.
-func refusal(e *windrow.APIError) Report {
+func refusal(e *windrow.APIError, command string) Report {
 	var next []string
 	text := e.Title
 	if e.Code != "" {
 		text += " (" + e.Code + ")"
 	}
 	if e.Detail != "" {
-		next = append(next, strings.Split(strings.TrimSpace(WithCommands(e.Detail)), "\n")...)
+		next = append(next, strings.Split(strings.TrimSpace(e.Detail), "\n")...)
 	}
 	if e.Incident != "" {
 		next = append(next, "Incident "+e.Incident+" in the node's log.")
 	}
-	if hint := hintFor(e); hint != "" {
+	if hint := hintFor(e, command); hint != "" {
 		next = append(next, "Next: "+hint)
 	}
 	switch {
@@ -174,44 +175,72 @@ func refusal(e *windrow.APIError) Report {
 	return Report{Code: ExitRefused, Summary: text, Details: next}
 }
 
-// hintFor returns a command that helps after an error response.
-func hintFor(e *windrow.APIError) string {
+// hintFor returns advice for an error response to a command such as "windrow task get".
+// It reads only the code and the field, because the wording of the detail can change.
+func hintFor(e *windrow.APIError, command string) string {
 	switch e.Code {
-	case "module_not_found":
+	case wire.CodeModuleNotFound:
 		return "`windrow module list` lists modules, `windrow push PATH` uploads one"
-	case "task_not_found":
+	case wire.CodeTaskNotFound:
 		return "`windrow module show NAME` lists a module's tasks; for a workflow, use `windrow workflow run NAME`"
-	case "pool_not_found", "pool_too_small":
+	case wire.CodePoolNotFound, wire.CodePoolTooSmall:
 		return "`windrow queue pool list` lists pools, `windrow queue pool set NAME --slots N` creates one"
-	case "name_taken":
+	case wire.CodeNameTaken:
 		return "to update the module that has the name, push the same folder or file as before, or add --name MODULE"
-	case "module_in_use":
+	case wire.CodeModuleInUse:
 		return "`windrow task list --task NAME.` lists its tasks, `windrow task revoke ID` revokes one"
-	case "duplicate":
+	case wire.CodeDuplicate:
 		if e.ID != "" {
 			return "`windrow task get " + e.ID + "` shows the task that has the key"
 		}
-	case "idempotency_conflict":
+	case wire.CodeIdempotency:
 		return "repeat exactly the same request, or use another --idempotency-key"
-	case "idempotency_full":
+	case wire.CodeIdempotencyFull:
 		return "`windrow task submit --batch FILE` sends many calls under one key; keys expire after 24 hours"
+	case wire.CodeNotFound:
+		return notFoundHint(command)
+	case wire.CodeInvalidField:
+		return fieldHint(e.Field)
 	}
-	switch {
-	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no task "), strings.HasPrefix(e.Detail, "no unfinished task "):
-		return "for the id of a run, use `windrow run` instead of `windrow task`; `windrow task list` lists tasks"
-	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no run "):
-		return "for the id of a task, use `windrow task` instead of `windrow run`; `windrow run list` lists runs"
-	case windrow.IsNotFound(e) && strings.HasPrefix(e.Detail, "no workflow "):
-		return "`windrow workflow list` lists workflows, `windrow push PATH` uploads those in your code"
-	case strings.Contains(e.Detail, " a string, not"):
-		return `values are read as JSON, so put a string in quotes, as in '"123"'`
-	case strings.Contains(e.Detail, "must be a list, not a string"):
-		return `write a list as JSON, as in '["a", "b"]'`
-	case strings.Contains(e.Detail, `use "MODULE.TASK"`):
-		return "`windrow module list` lists the tasks; for a workflow, use `windrow workflow run NAME`, or @workflow(schedule=…)"
-	case windrow.IsUnauthorized(e):
+	if windrow.IsUnauthorized(e) {
 		return "sign in with `windrow auth login`, or set a token with --token, --token-file or WINDROW_TOKEN; " +
 			"the first start of windrowd --auth token writes one into its data directory"
+	}
+	return ""
+}
+
+// notFoundHint returns advice if the object that a command names does not exist.
+func notFoundHint(command string) string {
+	parent := command[:max(strings.LastIndex(command, " "), 0)]
+	return notFoundHints[parent]
+}
+
+var notFoundHints = map[string]string{ //nolint:gosec // it contains no credentials
+	"windrow asset":          "`windrow asset list` lists assets, `windrow asset emit NAME` creates one",
+	"windrow auth token":     "`windrow auth token list` lists tokens",
+	"windrow backfill":       "`windrow backfill list` lists backfills",
+	"windrow cluster worker": "`windrow cluster worker list` lists workers",
+	"windrow connection":     "`windrow connection list` lists connections, `windrow connection put NAME URL` creates one",
+	"windrow queue":          "`windrow queue list` lists queues, `windrow queue set NAME` creates one",
+	"windrow run":            "for the id of a task, use `windrow task` instead of `windrow run`; `windrow run list` lists runs",
+	"windrow schedule":       "`windrow schedule list` lists schedules, `windrow schedule put NAME` creates one",
+	"windrow secret":         "`windrow secret list` lists secrets, `windrow secret put NAME` creates one",
+	"windrow task":           "for the id of a run, use `windrow run` instead of `windrow task`; `windrow task list` lists tasks",
+	"windrow variable":       "`windrow variable list` lists variables, `windrow variable put NAME VALUE` creates one",
+	"windrow webhook":        "`windrow webhook list` lists webhooks, `windrow webhook put NAME URL` creates one",
+	"windrow workflow":       "`windrow workflow list` lists workflows, `windrow push PATH` uploads those in your code",
+}
+
+// fieldHint returns advice for an invalid field with a path such as "args[0].name".
+func fieldHint(path string) string {
+	if end := strings.IndexAny(path, ".["); end >= 0 {
+		path = path[:end]
+	}
+	switch path {
+	case "task":
+		return "`windrow module list` lists the tasks; for a workflow, use `windrow workflow run NAME`, or @workflow(schedule=…)"
+	case "args", "kwargs", "input", "params":
+		return `values are read as JSON, so write a string as '"123"' and a list as '["a", "b"]'`
 	}
 	return ""
 }

@@ -66,7 +66,7 @@ func (g *group) readProject(ctx context.Context, path string) (*projectReport, e
 		maps.DeleteFunc(found.inventory.env, func(name, _ string) bool { return script.References()[name] != "" })
 	}
 	for name, place := range found.Packages {
-		advice, _, _ := strings.Cut(script.Explain("No module named '"+name+"'"), "\n")
+		advice, _, _ := strings.Cut(script.ExplainMissing(name), "\n")
 		found.Faults = append(found.Faults, strings.TrimPrefix(place+": ", ": ")+cmp.Or(advice, "there is no module "+name))
 	}
 	slices.Sort(found.Faults)

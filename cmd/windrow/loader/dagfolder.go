@@ -40,7 +40,7 @@ func ImportErrorLines(e *wire.ImportError, script *project.Archive) []string {
 	if e.Workflow != "" {
 		text += e.Workflow + ": "
 	}
-	text += cli.WithCommands(e.Message)
+	text += e.Message
 	if script != nil {
 		text = script.LocalPaths(text) + "\n" + script.Explain(e.Message)
 	} else {

@@ -66,7 +66,11 @@ func (g *group) taskGet() *cobra.Command {
 
 func (g *group) taskFields(f *terminal.Fields, t *wire.Task) {
 	f.Add("ID", t.ID)
-	f.Add("Task", strings.TrimSuffix(fmt.Sprintf("%s (version %d)", t.Task, t.Version), " (version 0)")) // built-in steps have none
+	name := t.Task
+	if t.Version != 0 { // built-in steps have none
+		name += fmt.Sprintf(" (version %d)", t.Version)
+	}
+	f.Add("Task", name)
 	f.Add("State", stateText(t))
 	f.Add("Queue", fmt.Sprintf("%s, priority %d", t.Queue, t.Priority))
 	f.Add("Created", g.app.Moment(t.CreatedAt))

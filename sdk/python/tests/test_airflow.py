@@ -60,6 +60,22 @@ def workflows(**files: str) -> dict:
 
 
 @unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start processes")
+class VariableTest(unittest.TestCase):
+    def test_setdefault_keeps_the_value_of_a_faster_task(self):
+        printed = run("""
+            from windrow.airflow._settings import Variable
+            stored = []
+            def ask(operation, data):
+                if operation == _host.SET_VARIABLE:
+                    change = json.loads(data)
+                    stored.append("rival" if change.get("if_absent") else change["value"])
+                return json.dumps(stored[-1]).encode() if stored else b""
+            _host.ask = ask
+            print(Variable.setdefault("owner", "me"))
+        """)
+        self.assertEqual(printed.strip(), "rival")
+
+
 class Airflow(unittest.TestCase):
     maxDiff = None
 

@@ -10,7 +10,7 @@ const START = 80;
 export const KEPT = 100;
 
 /** shortened reports whether the server has dropped a part of a log. */
-export const shortened = (log) => /^\[windrow: (\d+ bytes omitted\]|the log is longer than )/m.test(log);
+export const shortened = (log) => /^\[windrow:truncated\]/m.test(log);
 
 export const contains = (text, search) => !search || text.toLowerCase().includes(search.toLowerCase());
 

@@ -13,7 +13,7 @@ export function sentence(run, rows, now) {
   const { text, reason } = outcome(run, rows, span(took(run, now)));
   const rejected = rows.filter((r) => r.shown === 'rejected').map((r) => r.node);
   return {
-    text: rejected.length ? `${text.replace(/^Succeeded in/, 'Finished in')}, rejected in ${list(rejected)}` : text,
+    text: rejected.length ? `${text}, rejected in ${list(rejected)}` : text,
     reason: [reason, run.cleared && 'Steps were retried or marked, and the time counts from the creation of the run. The time of a retried step covers only what ran again.'].filter(Boolean).join(' '),
   };
 }
@@ -25,11 +25,12 @@ function outcome(run, rows, time) {
   }
   if (run.state === 'success') {
     const failed = rows.filter((r) => r.state === 'failure').map((r) => r.node);
+    const verb = rows.some((r) => r.shown === 'rejected') ? 'Finished' : 'Succeeded';
     // Only the times of last attempts are known, so a step with several can have been slower.
     const known = !run.cleared && !run.partial && !rows.some((r) => r.attempt > 1);
     const slow = known && rows.filter((r) => r.to).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
     return {
-      text: `Succeeded in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}`,
+      text: `${verb} in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}`,
       reason: rows.length > 2 && slow && `The slowest step was ${slow.node}${slow.idle ? ', which waited' : ' with'} ${span(slow.to - slow.from)}.`,
     };
   }

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import socket
 import ssl
 from typing import Any
@@ -27,9 +26,7 @@ class APIError(TaskError):
         """Identifies an internal error in the log of the node."""
         message = problem.get("detail") or problem.get("title") or f"HTTP status {status}"
         if self.code == "module_not_found":
-            advice = "upload it with `windrow push`. If it has another name there, set WINDROW_MODULE to that name"
-            message = re.sub(r"upload it with PUT \S+", advice, message)
-        message = re.sub(r"create it with PUT /v1/workflows/\S+", "upload its module with `windrow push`", message)
+            message += ". On the command line, use `windrow push`. If the module has another name there, set WINDROW_MODULE to that name"
         super().__init__(message)
 
 
