@@ -106,4 +106,4 @@ var SubmitCodes = []string{wire.CodeModuleNotFound, wire.CodeTaskNotFound, wire.
 	wire.CodeNamespaceStopped, wire.CodeModuleStopped}
 
 // Object is a JSON object in an example.
-type Object = map[string]any
+type Object map[string]any

@@ -95,7 +95,7 @@ func scheduleBody(r *rand.Rand) string {
 // startBody starts a run for the present or a past date, with values of any
 // size.
 func startBody(r *rand.Rand, s size) string {
-	start := object{"params": object{"text": strings.Repeat("t", []int{1, 200, 62_000}[s]), "items": make([]int, []int{2, 50, 5000}[s]), "flag": r.IntN(2) == 0}}
+	start := map[string]any{"params": map[string]any{"text": strings.Repeat("t", []int{1, 200, 62_000}[s]), "items": make([]int, []int{2, 50, 5000}[s]), "flag": r.IntN(2) == 0}}
 	if r.IntN(3) == 0 {
 		start["logical_date"] = time.Now().UTC().AddDate(0, 0, -r.IntN(30)).Format(time.RFC3339)
 	}

@@ -11,15 +11,13 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-type object = map[string]any
-
 // document is the OpenAPI description that a node serves.
-type document struct{ root object }
+type document struct{ root map[string]any }
 
 // operation is an endpoint with a method.
 type operation struct {
 	id, method, path string
-	def              object
+	def              map[string]any
 }
 
 func readDocument(t testing.TB, n *testnode.Node) *document {
@@ -33,11 +31,11 @@ func readDocument(t testing.TB, n *testnode.Node) *document {
 
 func (d *document) operations() []operation {
 	var list []operation
-	paths := d.root["paths"].(object)
+	paths := d.root["paths"].(map[string]any)
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
-		item := paths[path].(object)
+		item := paths[path].(map[string]any)
 		for _, method := range slices.Sorted(maps.Keys(item)) {
-			def := item[method].(object)
+			def := item[method].(map[string]any)
 			list = append(list, operation{def["operationId"].(string), strings.ToUpper(method), path, def})
 		}
 	}
@@ -45,14 +43,14 @@ func (d *document) operations() []operation {
 }
 
 // follow resolves references within the document.
-func (d *document) follow(v any) object {
-	s, _ := v.(object)
+func (d *document) follow(v any) map[string]any {
+	s, _ := v.(map[string]any)
 	for s["$ref"] != nil {
 		var at any = d.root
 		for token := range strings.SplitSeq(strings.TrimPrefix(s["$ref"].(string), "#/"), "/") {
-			at = at.(object)[token]
+			at = at.(map[string]any)[token]
 		}
-		s = at.(object)
+		s = at.(map[string]any)
 	}
 	return s
 }
@@ -114,7 +112,7 @@ func (m *maker) value(name string, schema any, depth int) any {
 	return m.any(depth)
 }
 
-func bound(s object, key string, usual int) int {
+func bound(s map[string]any, key string, usual int) int {
 	if n, ok := s[key].(float64); ok {
 		return int(n)
 	}
@@ -133,7 +131,7 @@ func (m *maker) length(limit int) int {
 	}
 }
 
-func (m *maker) text(s object) string {
+func (m *maker) text(s map[string]any) string {
 	if s["pattern"] != nil {
 		return "n" + string(rune('1'+m.rand.IntN(5)))
 	}
@@ -142,7 +140,7 @@ func (m *maker) text(s object) string {
 	return strings.Repeat([]string{"a", "x y", "<é>", `"\`}[m.rand.IntN(4)], n)[:n/4*4]
 }
 
-func (m *maker) list(s object, depth int) any {
+func (m *maker) list(s map[string]any, depth int) any {
 	out := []any{}
 	for range m.length(bound(s, "maxItems", 1000)) {
 		if m.left -= 2; m.left <= 0 || depth > 3 {
@@ -153,10 +151,10 @@ func (m *maker) list(s object, depth int) any {
 	return out
 }
 
-func (m *maker) object(s object, depth int) any {
-	out := object{}
+func (m *maker) object(s map[string]any, depth int) any {
+	out := map[string]any{}
 	required, _ := s["required"].([]any)
-	properties, _ := s["properties"].(object)
+	properties, _ := s["properties"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		// Only a few optional fields at a time, so that most combinations make
 		// sense.
@@ -164,7 +162,7 @@ func (m *maker) object(s object, depth int) any {
 			out[name] = m.value(name, properties[name], depth+1)
 		}
 	}
-	if more, ok := s["additionalProperties"].(object); ok {
+	if more, ok := s["additionalProperties"].(map[string]any); ok {
 		for i := range m.length(64) {
 			if m.left -= 8; m.left <= 0 || depth > 3 {
 				break
@@ -186,9 +184,9 @@ func (m *maker) any(depth int) any {
 	case 2:
 		return m.rand.IntN(300)
 	case 3:
-		return m.text(object{})
+		return m.text(map[string]any{})
 	case 4:
-		return m.list(object{"items": object{}, "maxItems": 20.0}, depth+1)
+		return m.list(map[string]any{"items": map[string]any{}, "maxItems": 20.0}, depth+1)
 	}
-	return object{"a": m.text(object{}), "n": m.rand.IntN(100)}
+	return map[string]any{"a": m.text(map[string]any{}), "n": m.rand.IntN(100)}
 }

@@ -191,8 +191,8 @@ func (tr *traffic) request(ctx context.Context, r *rand.Rand, op operation, s si
 }
 
 func (tr *traffic) body(m *maker, op operation, s size) (body []byte, kind string) {
-	def, _ := op.def["requestBody"].(object)
-	content, _ := def["content"].(object)
+	def, _ := op.def["requestBody"].(map[string]any)
+	content, _ := def["content"].(map[string]any)
 	if len(content) == 0 {
 		return nil, ""
 	}
@@ -201,7 +201,7 @@ func (tr *traffic) body(m *maker, op operation, s size) (body []byte, kind strin
 	}
 	types := slices.DeleteFunc(slices.Sorted(maps.Keys(content)), func(t string) bool { return strings.Contains(t, "msgpack") || strings.Contains(t, "yaml") })
 	kind = types[m.rand.IntN(len(types))]
-	media := content[kind].(object)
+	media := content[kind].(map[string]any)
 	switch {
 	case kind == "application/wasm":
 		return module(m.rand, s), kind

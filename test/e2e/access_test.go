@@ -149,7 +149,7 @@ func (a *accessTest) fill(namespace, name, text string) accessObjects {
 	put("PUT", "/v1/namespaces/"+namespace, `{"description":"`+text+`"}`)
 	o.run = put("POST", "/v1/workflows/"+name+"/runs", `{}`)
 	past := time.Now().AddDate(0, 0, -9).UTC()
-	o.backfill = put("POST", "/v1/workflows/"+name+"/backfill", string(encode(object{"start": past, "end": past.AddDate(0, 0, 2), "max_active_runs": 1})))
+	o.backfill = put("POST", "/v1/workflows/"+name+"/backfill", string(encode(map[string]any{"start": past, "end": past.AddDate(0, 0, 2), "max_active_runs": 1})))
 	o.token = a.createToken(text, "viewer", namespace).id
 	return o
 }
@@ -174,15 +174,15 @@ func (o *accessObjects) path(op operation) string {
 
 func hasNamespace(op operation) bool {
 	list, _ := op.def["parameters"].([]any)
-	return slices.ContainsFunc(list, func(p any) bool { return p.(object)["$ref"] == "#/components/parameters/namespace" })
+	return slices.ContainsFunc(list, func(p any) bool { return p.(map[string]any)["$ref"] == "#/components/parameters/namespace" })
 }
 
 // body returns the example of an operation's body.
 func bodyOf(op operation) (body, contentType string) {
-	request, _ := op.def["requestBody"].(object)
-	content, _ := request["content"].(object)
+	request, _ := op.def["requestBody"].(map[string]any)
+	content, _ := request["content"].(map[string]any)
 	for _, kind := range []string{"application/json", "application/wasm"} {
-		if media, ok := content[kind].(object); ok {
+		if media, ok := content[kind].(map[string]any); ok {
 			if media["example"] == nil {
 				return "{}", kind
 			}

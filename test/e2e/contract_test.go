@@ -33,7 +33,7 @@ import (
 type contract struct {
 	t    *testing.T
 	node *testnode.Node
-	doc  object
+	doc  map[string]any
 	http *http.Client
 	rand *rand.Rand
 
@@ -60,7 +60,7 @@ func (refuser) Load(url string) (any, error) { return nil, fmt.Errorf("%s is not
 // operation is an operation in the OpenAPI description.
 type operation struct {
 	id, method, path string
-	def              object
+	def              map[string]any
 }
 
 // TestContract sends valid and invalid requests for every operation in a node's
@@ -163,9 +163,9 @@ func newContract(t *testing.T) *contract {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.doc = doc.(object)
-	for _, s := range c.doc["components"].(object)["schemas"].(object) {
-		if s := s.(object); s["properties"] != nil && s["additionalProperties"] == nil {
+	c.doc = doc.(map[string]any)
+	for _, s := range c.doc["components"].(map[string]any)["schemas"].(map[string]any) {
+		if s := s.(map[string]any); s["properties"] != nil && s["additionalProperties"] == nil {
 			s["additionalProperties"] = false
 		}
 	}
@@ -174,9 +174,9 @@ func newContract(t *testing.T) *contract {
 
 func (c *contract) operations() []operation {
 	var ops []operation
-	for path, item := range c.doc["paths"].(object) {
-		for method, def := range item.(object) {
-			ops = append(ops, operation{def.(object)["operationId"].(string), strings.ToUpper(method), path, def.(object)})
+	for path, item := range c.doc["paths"].(map[string]any) {
+		for method, def := range item.(map[string]any) {
+			ops = append(ops, operation{def.(map[string]any)["operationId"].(string), strings.ToUpper(method), path, def.(map[string]any)})
 		}
 	}
 	// Reads come first, then writes, then deletions.
@@ -191,14 +191,14 @@ func (c *contract) operations() []operation {
 }
 
 // follow resolves references within the document.
-func (c *contract) follow(v any) object {
-	s, _ := v.(object)
+func (c *contract) follow(v any) map[string]any {
+	s, _ := v.(map[string]any)
 	for s["$ref"] != nil {
 		var at any = c.doc
 		for token := range strings.SplitSeq(strings.TrimPrefix(s["$ref"].(string), "#/"), "/") {
-			at = at.(object)[token]
+			at = at.(map[string]any)[token]
 		}
-		s = at.(object)
+		s = at.(map[string]any)
 	}
 	return s
 }
@@ -218,7 +218,7 @@ func (c *contract) check(schema any) *jsonschema.Schema {
 	compiler := jsonschema.NewCompiler()
 	compiler.UseLoader(refuser{})
 	compiler.AssertFormat()
-	if err := compiler.AddResource(name, object{"components": c.doc["components"], "x-check": schema}); err != nil {
+	if err := compiler.AddResource(name, map[string]any{"components": c.doc["components"], "x-check": schema}); err != nil {
 		c.t.Fatal(err)
 	}
 	s, err := compiler.Compile(name + "#/x-check")
@@ -229,16 +229,16 @@ func (c *contract) check(schema any) *jsonschema.Schema {
 	return s
 }
 
-func (c *contract) number(s object) any {
+func (c *contract) number(s map[string]any) any {
 	lowest, highest := number(s["minimum"], 0), number(s["maximum"], 1000)
 	pick := []int{lowest, highest, lowest + c.rand.IntN(max(min(highest-lowest, 100), 1))}
 	return json.Number(strconv.Itoa(pick[c.rand.IntN(len(pick))]))
 }
 
-func (c *contract) object(op operation, s object, depth int) any {
-	out := object{}
+func (c *contract) object(op operation, s map[string]any, depth int) any {
+	out := map[string]any{}
 	required, _ := s["required"].([]any)
-	properties, _ := s["properties"].(object)
+	properties, _ := s["properties"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		// Only a few optional fields at a time, so that most combinations make
 		// sense.
@@ -246,7 +246,7 @@ func (c *contract) object(op operation, s object, depth int) any {
 			out[name] = c.value(op, name, properties[name], depth+1)
 		}
 	}
-	if more, ok := s["additionalProperties"].(object); ok {
+	if more, ok := s["additionalProperties"].(map[string]any); ok {
 		out["key"] = c.value(op, "", more, depth+1)
 	}
 	return out
@@ -273,7 +273,7 @@ func (c *contract) request(op operation, round int) *request {
 		return strings.Contains(s, "msgpack") // this test only creates JSON
 	})
 	r.contentType = types[round%len(types)]
-	media := content[r.contentType].(object)
+	media := content[r.contentType].(map[string]any)
 	switch {
 	case r.contentType == "application/wasm" && strings.Contains(op.path, "modules"):
 		r.body = guests.Wasm([]string{guests.Noop, guests.Counter}[c.rand.IntN(2)])
@@ -342,7 +342,7 @@ func (c *contract) checkResponse(op operation, resp *http.Response) error {
 		b, _ := io.ReadAll(resp.Body)
 		return fmt.Errorf("a server error: %s", b)
 	}
-	def := c.follow(op.def["responses"].(object)[strconv.Itoa(resp.StatusCode)])
+	def := c.follow(op.def["responses"].(map[string]any)[strconv.Itoa(resp.StatusCode)])
 	if def == nil {
 		b, _ := io.ReadAll(resp.Body)
 		return fmt.Errorf("the status is not documented: %.300s", b)
@@ -350,7 +350,7 @@ func (c *contract) checkResponse(op operation, resp *http.Response) error {
 	if _, err := strconv.ParseUint(resp.Header.Get("X-Windrow-Index"), 10, 64); err != nil {
 		return fmt.Errorf("X-Windrow-Index: %w", err)
 	}
-	content, _ := def["content"].(object)
+	content, _ := def["content"].(map[string]any)
 	given := resp.Header.Get("Content-Type")
 	if len(content) == 0 {
 		b, err := io.ReadAll(resp.Body)
@@ -359,7 +359,7 @@ func (c *contract) checkResponse(op operation, resp *http.Response) error {
 		}
 		return err
 	}
-	media, ok := content[given].(object)
+	media, ok := content[given].(map[string]any)
 	if !ok {
 		return fmt.Errorf("the content type %q is not documented", given)
 	}
@@ -374,7 +374,7 @@ func (c *contract) checkResponse(op operation, resp *http.Response) error {
 	if err := c.check(media["schema"]).Validate(v); err != nil {
 		return fmt.Errorf("%.500s: %w", encode(v), err)
 	}
-	at, ok := v.(object)
+	at, ok := v.(map[string]any)
 	switch {
 	case !ok || at["id"] == nil:
 	case op.id == "post_tasks" && len(c.ids) < 50:
@@ -402,7 +402,7 @@ func (c *contract) events() {
 		c.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	media := c.doc["paths"].(object)["/v1/events"].(object)["get"].(object)["responses"].(object)["200"].(object)["content"].(object)["text/event-stream"].(object)
+	media := c.doc["paths"].(map[string]any)["/v1/events"].(map[string]any)["get"].(map[string]any)["responses"].(map[string]any)["200"].(map[string]any)["content"].(map[string]any)["text/event-stream"].(map[string]any)
 	lines := bufio.NewScanner(resp.Body)
 	for seen := 0; seen < 20 && lines.Scan(); {
 		data, ok := strings.CutPrefix(lines.Text(), "data: ")
@@ -434,14 +434,14 @@ func (c *contract) elsewhere() {
 		a := c.node.Do(ask.method, ask.path, nil)
 		v, err := jsonschema.UnmarshalJSON(bytes.NewReader(a.Body))
 		if err == nil {
-			err = c.check(object{"$ref": "#/components/schemas/Problem"}).Validate(v)
+			err = c.check(map[string]any{"$ref": "#/components/schemas/Problem"}).Validate(v)
 		}
 		if a.Status != ask.status || a.Problem.Code != ask.code || err != nil {
 			c.t.Errorf("%s %s: %d %s, %v", ask.method, ask.path, a.Status, a.Body, err)
 		}
 	}
-	for path, item := range c.doc["paths"].(object) {
-		get, _ := item.(object)["get"].(object)
+	for path, item := range c.doc["paths"].(map[string]any) {
+		get, _ := item.(map[string]any)["get"].(map[string]any)
 		if get == nil || strings.Contains(path, "{") || path == "/v1/events" || lonely[get["operationId"].(string)] {
 			continue
 		}

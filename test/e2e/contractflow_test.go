@@ -42,7 +42,7 @@ func (c *contract) startFlows(client *windrow.Client) {
 	}
 	past := time.Now().AddDate(0, 0, -9).UTC()
 	for i := range c.flows.backfills {
-		body, err := json.Marshal(object{"start": past, "end": past.AddDate(0, 0, 3), "max_active_runs": 1, "reprocess": "completed"})
+		body, err := json.Marshal(map[string]any{"start": past, "end": past.AddDate(0, 0, 3), "max_active_runs": 1, "reprocess": "completed"})
 		if err != nil {
 			c.t.Fatal(err)
 		}

@@ -11,8 +11,6 @@ import (
 	"time"
 )
 
-type object = map[string]any
-
 // request is a request to send.
 type request struct {
 	path, query url.Values
@@ -170,7 +168,7 @@ func (c *contract) value(op operation, name string, schema any, depth int) any {
 	case "object":
 		return c.object(op, s, depth)
 	}
-	return []any{nil, true, json.Number("1.5"), "text", []any{}, object{"a": nil}}[c.rand.IntN(6)]
+	return []any{nil, true, json.Number("1.5"), "text", []any{}, map[string]any{"a": nil}}[c.rand.IntN(6)]
 }
 
 func number(v any, usual int) int {
@@ -181,7 +179,7 @@ func number(v any, usual int) int {
 	return usual
 }
 
-func (c *contract) text(s object) string {
+func (c *contract) text(s map[string]any) string {
 	switch {
 	case s["format"] == "uuid":
 		return c.ids[c.rand.IntN(len(c.ids))]
@@ -200,9 +198,9 @@ func digest(b []byte) string {
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-func (c *contract) content(op operation) object {
-	body, _ := op.def["requestBody"].(object)
-	content, _ := body["content"].(object)
+func (c *contract) content(op operation) map[string]any {
+	body, _ := op.def["requestBody"].(map[string]any)
+	content, _ := body["content"].(map[string]any)
 	return content
 }
 

@@ -12,7 +12,7 @@ import (
 
 // wrongs contains values of every type. Those that a schema does not allow must
 // be refused.
-var wrongs = []any{true, json.Number("-1"), json.Number("1.5"), json.Number("1e30"), "§ no", object{}, object{"§": json.Number("1")}, []any{}, []any{object{}},
+var wrongs = []any{true, json.Number("-1"), json.Number("1.5"), json.Number("1e30"), "§ no", map[string]any{}, map[string]any{"§": json.Number("1")}, []any{}, []any{map[string]any{}},
 	[]any{json.Number("1")}, strings.Repeat("x", 2000), nil}
 
 // invalid sends requests with one mistake each.
@@ -42,7 +42,7 @@ func (c *contract) invalid(op operation) {
 	r := c.request(op, 0)
 	r.contentType = "text/plain"
 	refused("a text", r)
-	media, ok := c.content(op)["application/json"].(object)
+	media, ok := c.content(op)["application/json"].(map[string]any)
 	if !ok || c.content(op)["application/wasm"] != nil {
 		r := c.request(op, 0)
 		r.body = []byte("nonsense")
@@ -69,26 +69,26 @@ func (c *contract) allows(schema any, text string) bool {
 }
 
 // broken returns bodies that the document does not allow.
-func (c *contract) broken(op operation, media object) [][]byte {
+func (c *contract) broken(op operation, media map[string]any) [][]byte {
 	bodies := [][]byte{[]byte("{"), []byte("nonsense"), []byte(`{"a":1}x`), []byte(`"text"`), []byte("\xff")}
 	s := c.follow(media["schema"])
-	wrap := func(v object) any { return v }
+	wrap := func(v map[string]any) any { return v }
 	if s["type"] == "array" {
 		s = c.follow(s["items"])
-		wrap = func(v object) any { return []any{v} }
+		wrap = func(v map[string]any) any { return []any{v} }
 	}
-	base := func() object {
-		out := object{}
+	base := func() map[string]any {
+		out := map[string]any{}
 		required, _ := s["required"].([]any)
 		for _, name := range required {
-			out[name.(string)] = c.value(op, name.(string), s["properties"].(object)[name.(string)], 1)
+			out[name.(string)] = c.value(op, name.(string), s["properties"].(map[string]any)[name.(string)], 1)
 		}
 		return out
 	}
 	with := base()
 	with["no_such_field"] = true
 	bodies = append(bodies, encode(wrap(with)))
-	properties, _ := s["properties"].(object)
+	properties, _ := s["properties"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		without := base()
 		if _, ok := without[name]; ok {

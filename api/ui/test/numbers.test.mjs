@@ -54,6 +54,24 @@ describe('On a node', () => {
     await click('Cancel');
   });
 
+  test('a form does not overwrite a change that was made while it was open', async () => {
+    for (const [tab, path, body] of [
+      ['variables', 'variables/shared', (value) => ({ value })],
+      ['routes', 'routes', (queue) => ({ routes: [{ match: 'shared', queue }] })],
+    ]) {
+      await node.api('PUT', path, body('first'));
+      await go(`settings/${tab}`);
+      await page.reload();
+      await click('Actions of shared');
+      await page.getByRole('menuitem', { name: 'Edit' }).click();
+      await node.api('PUT', path, body('rival'));
+      await click('Save');
+      await page.getByText('is no longer the newest').waitFor();
+      assert.match(await text(path), /rival/);
+      await click('Cancel');
+    }
+  });
+
   test('an approval sends its default unchanged', async () => {
     const form = '{"type":"object","properties":{"id":{"type":"integer","minimum":0.0,"default":9007199254740993}}}';
     await node.api('PUT', 'workflows/pay', `{"tasks":{"result":{"approve":{"subject":"Pay?","form":${form}}}}}`);
