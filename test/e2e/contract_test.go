@@ -402,7 +402,10 @@ func (c *contract) events() {
 		c.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	media := c.doc["paths"].(map[string]any)["/v1/events"].(map[string]any)["get"].(map[string]any)["responses"].(map[string]any)["200"].(map[string]any)["content"].(map[string]any)["text/event-stream"].(map[string]any)
+	media := c.doc
+	for _, key := range []string{"paths", "/v1/events", "get", "responses", "200", "content", "text/event-stream"} {
+		media = media[key].(map[string]any)
+	}
 	lines := bufio.NewScanner(resp.Body)
 	for seen := 0; seen < 20 && lines.Scan(); {
 		data, ok := strings.CutPrefix(lines.Text(), "data: ")
