@@ -148,7 +148,7 @@ func schemaOverrides(descriptions []byte) (openapi.Overrides, error) {
 		Requests: map[string]bool{"Call": true, "Retry": true, "Revoke": true, "QueueSettings": true, "PoolSettings": true,
 			"VariableSettings": true, "NamespaceSettings": true, "NamespaceStop": true, "SecretSettings": true, "ConnectionSettings": true,
 			"Replay": true, "RetryOne": true, "RetryMany": true, "Solar": true, "Join": true, "Transfer": true,
-			"StateSettings": true, "StateChange": true, "StateTransaction": true},
+			"StateSettings": true, "StateChange": true, "StateTransaction": true, "Routes": true, "Route": true},
 	}
 	workflowOverrides(&f)
 	if err := json.Unmarshal(descriptions, &f.Descriptions); err != nil {

@@ -52,38 +52,48 @@ func newRoot(a *cli.App) *cobra.Command {
 		SilenceUsage:  true,
 	})
 	a.Attach(root)
+
+	auth := authcmd.New(a)
+	cluster := clustercmd.New(a)
+	code := codecmd.New(a)
+	runs := runcmd.New(a)
+	settings := settingscmd.New(a)
+	status := statuscmd.New(a)
+	tasks := taskcmd.New(a)
+	workflows := workflowcmd.New(a)
+
 	addGroup(root, "Every day",
-		codecmd.InitCommand(a),
-		codecmd.DevCommand(a),
-		codecmd.PushCommand(a),
-		codecmd.RollbackCommand(a),
-		taskcmd.TaskCommand(a),
-		workflowcmd.WorkflowCommand(a),
-		runcmd.RunCommand(a),
-		workflowcmd.ScheduleCommand(a),
-		statuscmd.StatusCommand(a),
-		statuscmd.TopCommand(a),
+		code.InitCommand(),
+		code.DevCommand(),
+		code.PushCommand(),
+		code.RollbackCommand(),
+		tasks.TaskCommand(),
+		workflows.WorkflowCommand(),
+		runs.RunCommand(),
+		workflows.ScheduleCommand(),
+		status.StatusCommand(),
+		status.TopCommand(),
 	)
 	addGroup(root, "Code and work",
-		codecmd.ModuleCommand(a),
-		codecmd.ImportCommand(a),
-		runcmd.CanvasCommand(a),
-		workflowcmd.BackfillCommand(a),
-		workflowcmd.AssetCommand(a),
-		statuscmd.EventsCommand(a),
+		code.ModuleCommand(),
+		code.ImportCommand(),
+		runs.CanvasCommand(),
+		workflows.BackfillCommand(),
+		workflows.AssetCommand(),
+		status.EventsCommand(),
 	)
 	addGroup(root, "Settings",
-		settingscmd.ConnectionCommand(a),
-		settingscmd.SecretCommand(a),
-		settingscmd.VariableCommand(a),
-		settingscmd.StateCommand(a),
-		settingscmd.QueueCommand(a),
-		settingscmd.WebhookCommand(a),
+		settings.ConnectionCommand(),
+		settings.SecretCommand(),
+		settings.VariableCommand(),
+		settings.StateCommand(),
+		settings.QueueCommand(),
+		settings.WebhookCommand(),
 	)
 	addGroup(root, "Access and operation",
-		authcmd.AuthCommand(a),
-		settingscmd.NamespaceCommand(a),
-		clustercmd.ClusterCommand(a, authcmd.AuditCommand(a)),
+		auth.AuthCommand(),
+		settings.NamespaceCommand(),
+		cluster.ClusterCommand(auth.AuditCommand()),
 	)
 	root.AddCommand(versionCommand(a), manCommand(a))
 	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")

@@ -90,7 +90,7 @@ var mutants = []mutant{
 	{"an attempt has all that it asks for or fails", []change{{"cluster/lead/children.go",
 		"			fail(r, failed)\n			return nil", "			continue"}},
 		"TestChildrenAllOrNone", "runs began|canvas"},
-	{"the next leader decides what is left", []change{{"workflow/decide.go",
+	{"the next leader decides what is left", []change{{"cluster/lead/decide.go",
 		"	d.wakeUp() // to continue the work of the previous leader\n", ""}},
 		"TestNextLeaderDecides ./cluster/lead", "has not ended"},
 	{"a large value is on a majority", []change{{"cluster/blob/replicate.go",

@@ -18,8 +18,7 @@ import (
 )
 
 // AuditCommand returns the command "audit".
-func AuditCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) AuditCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "audit",
 		Short: "Show who changed what, and check that nothing is missing",
@@ -37,7 +36,7 @@ func auditFlags(cmd *cobra.Command, f *windrow.AuditFilter) {
 	cmd.Flags().StringVar(&f.Until, "until", "", "only entries before this `TIME`, or a duration such as 1d for that long ago")
 }
 
-func (g *group) auditList() *cobra.Command {
+func (g *Group) auditList() *cobra.Command {
 	var f windrow.AuditFilter
 	limit := 50
 	cmd := &cobra.Command{
@@ -65,7 +64,7 @@ func (g *group) auditList() *cobra.Command {
 	return cmd
 }
 
-func (g *group) auditExport() *cobra.Command {
+func (g *Group) auditExport() *cobra.Command {
 	var f windrow.AuditFilter
 	cmd := &cobra.Command{
 		Use:     "export",
@@ -92,7 +91,7 @@ func (g *group) auditExport() *cobra.Command {
 	return cmd
 }
 
-func (g *group) auditVerify() *cobra.Command {
+func (g *Group) auditVerify() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify [FILE]",
 		Short: "Check that no entry of the audit log was changed or removed",
@@ -133,7 +132,7 @@ func readAudit(from io.Reader) iter.Seq2[wire.AuditRecord, error] {
 }
 
 // verifyAudit checks records from the newest to the oldest.
-func (g *group) verifyAudit(records iter.Seq2[wire.AuditRecord, error]) error {
+func (g *Group) verifyAudit(records iter.Seq2[wire.AuditRecord, error]) error {
 	var newest, later *wire.AuditRecord
 	count := 0
 	for r, err := range records {

@@ -22,12 +22,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // AuthCommand returns the command "auth".
-func AuthCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) AuthCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "auth",
 		Short:   "Sign in and out, and manage access tokens",
@@ -37,7 +39,7 @@ func AuthCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) loginCommand() *cobra.Command {
+func (g *Group) loginCommand() *cobra.Command {
 	device := false
 	cmd := &cobra.Command{
 		Use:   "login",
@@ -80,7 +82,7 @@ unless they have a token.`,
 }
 
 // saveLogin stores a login for all given servers, which belong to one cluster.
-func (g *group) saveLogin(text string, t *wire.Token) error {
+func (g *Group) saveLogin(text string, t *wire.Token) error {
 	login := cli.SavedLogin{Token: text, Name: t.Name, ExpiresAt: t.ExpiresAt.Time}
 	err := g.app.ChangeLogins(func(logins map[string]cli.SavedLogin) {
 		for _, server := range g.app.ServerNames() {
@@ -111,7 +113,7 @@ func rolesOf(role string, namespaces []string, more []wire.GivenRole) string {
 }
 
 // signInWithDevice shows a code, and waits until the person has entered it.
-func (g *group) signInWithDevice(ctx context.Context, c *windrow.Client, token string) (*wire.Token, error) {
+func (g *Group) signInWithDevice(ctx context.Context, c *windrow.Client, token string) (*wire.Token, error) {
 	d, err := c.Auth.StartDeviceSignIn(ctx)
 	if err != nil {
 		return nil, err
@@ -136,7 +138,7 @@ func (g *group) signInWithDevice(ctx context.Context, c *windrow.Client, token s
 	}
 }
 
-func (g *group) logoutCommand() *cobra.Command {
+func (g *Group) logoutCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "logout",
 		Short:   "End the sign-in of windrow auth login",
@@ -168,7 +170,7 @@ func (g *group) logoutCommand() *cobra.Command {
 	}
 }
 
-func (g *group) whoamiCommand() *cobra.Command {
+func (g *Group) whoamiCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "whoami",
 		Short:   "Show your name and your roles",
@@ -200,7 +202,7 @@ type loginResult struct {
 }
 
 // signInWithBrowser opens a page of the server, and waits until the browser brings a code.
-func (g *group) signInWithBrowser(ctx context.Context, c *windrow.Client, token string) (*wire.Token, error) {
+func (g *Group) signInWithBrowser(ctx context.Context, c *windrow.Client, token string) (*wire.Token, error) {
 	ctx, cancel := context.WithTimeout(ctx, loginTime)
 	defer cancel()
 	var listen net.ListenConfig

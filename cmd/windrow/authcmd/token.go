@@ -19,7 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) tokenCommand() *cobra.Command {
+func (g *Group) tokenCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "token",
 		Short: "Manage access tokens",
@@ -31,7 +31,7 @@ func (g *group) tokenCommand() *cobra.Command {
 	return cmd
 }
 
-func (g *group) tokenRotate() *cobra.Command {
+func (g *Group) tokenRotate() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the administrator's token on all nodes",
@@ -86,7 +86,7 @@ func perhapsRotated(err error, where string) error {
 
 var roles = []string{"viewer", "submitter", "developer", "operator", "namespace_admin", "cluster_admin", "metrics"}
 
-func (g *group) tokenCreate() *cobra.Command {
+func (g *Group) tokenCreate() *cobra.Command {
 	settings := wire.TokenSettings{}
 	expires := ""
 	cmd := &cobra.Command{
@@ -136,7 +136,7 @@ namespaces; cluster_admin does everything; metrics only reads /metrics, for Prom
 	return cmd
 }
 
-func (g *group) tokenList() *cobra.Command {
+func (g *Group) tokenList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List tokens",
@@ -161,7 +161,7 @@ func tokenNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error]
 	return cli.Pick(c.Tokens.List(ctx), func(t wire.Token) []string { return []string{t.Name} })
 }
 
-func (g *group) tokenRevoke() *cobra.Command {
+func (g *Group) tokenRevoke() *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke TOKEN",
 		Short: "Revoke a token by its name or id",

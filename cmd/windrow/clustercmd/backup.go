@@ -20,7 +20,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) backupCommand() *cobra.Command {
+func (g *Group) backupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up the whole cluster while it runs",
@@ -75,7 +75,7 @@ you have none or have replaced the key.`,
 	return cmd
 }
 
-func (g *group) backupVerify() *cobra.Command {
+func (g *Group) backupVerify() *cobra.Command {
 	return &cobra.Command{
 		Use:     "verify FILE",
 		Short:   "Check that a backup is complete and undamaged",
@@ -108,7 +108,7 @@ type listedBackup struct {
 	WrittenAt wire.Time `json:"written_at"`
 }
 
-func (g *group) backupList() *cobra.Command {
+func (g *Group) backupList() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list FOLDER",
 		Short: "List the backups in a folder, oldest first",
@@ -241,7 +241,7 @@ const (
 )
 
 // backupTo writes a backup to a file, which appears only when it is complete.
-func (g *group) backupTo(ctx context.Context, client *windrow.Client, to *backupTarget) (*backupSummary, error) {
+func (g *Group) backupTo(ctx context.Context, client *windrow.Client, to *backupTarget) (*backupSummary, error) {
 	p := &partialBackup{to: to}
 	err := g.receiveAll(ctx, client, p)
 	if err == nil {
@@ -255,7 +255,7 @@ func (g *group) backupTo(ctx context.Context, client *windrow.Client, to *backup
 }
 
 // receiveAll downloads a backup. If the connection breaks, it continues.
-func (g *group) receiveAll(ctx context.Context, client *windrow.Client, p *partialBackup) error {
+func (g *Group) receiveAll(ctx context.Context, client *windrow.Client, p *partialBackup) error {
 	for try := 1; ; try++ {
 		had := p.size
 		err := g.receive(ctx, client, p)
@@ -292,7 +292,7 @@ type partialBackup struct {
 var allBlobs = "sha256:" + strings.Repeat("f", 64)
 
 // receive appends to the backup, and remembers how much of it can be used if it fails.
-func (g *group) receive(ctx context.Context, client *windrow.Client, p *partialBackup) error {
+func (g *Group) receive(ctx context.Context, client *windrow.Client, p *partialBackup) error {
 	if err := p.to.Rewind(); err != nil {
 		return err
 	}
@@ -366,7 +366,7 @@ func download(w io.Writer, get func(io.Writer) error, check func(io.Reader) erro
 
 // showTransfer shows the progress of a transfer on a terminal. The second function clears
 // the line.
-func (g *group) showTransfer(name string) (show func(have, total int64), done func()) {
+func (g *Group) showTransfer(name string) (show func(have, total int64), done func()) {
 	if g.app.JSON() || !terminal.NewScreen(g.app.Err).Terminal {
 		return func(int64, int64) {}, func() {}
 	}

@@ -39,7 +39,7 @@ type backupWriter interface {
 }
 
 // createBackup creates a backup file. In a folder, it chooses the name.
-func (g *group) createBackup(ctx context.Context, name string) (*backupTarget, error) {
+func (g *Group) createBackup(ctx context.Context, name string) (*backupTarget, error) {
 	if !s3.IsURL(name) {
 		if strings.HasSuffix(name, "/") {
 			name += backup.Name(g.app.Now())
@@ -105,7 +105,7 @@ func (b *localBackup) Abort() {
 }
 
 // openInput opens a file or an object, or standard input for -.
-func (g *group) openInput(ctx context.Context, name string) (io.ReadCloser, error) {
+func (g *Group) openInput(ctx context.Context, name string) (io.ReadCloser, error) {
 	switch {
 	case name == "-":
 		return io.NopCloser(g.app.In), nil

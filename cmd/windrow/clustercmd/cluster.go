@@ -17,12 +17,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // ClusterCommand returns the command "cluster".
-func ClusterCommand(app *cli.App, audit *cobra.Command) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) ClusterCommand(audit *cobra.Command) *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "cluster",
 		Short:   "Manage nodes, workers, backups, certificates and the audit trail",
@@ -33,7 +35,7 @@ func ClusterCommand(app *cli.App, audit *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-func (g *group) clusterStatus() *cobra.Command {
+func (g *Group) clusterStatus() *cobra.Command {
 	return &cobra.Command{
 		Use:     "status",
 		Short:   "Show the nodes, the leader and their progress",
@@ -49,7 +51,7 @@ func (g *group) clusterStatus() *cobra.Command {
 	}
 }
 
-func (g *group) showCluster(s *wire.Cluster) error {
+func (g *Group) showCluster(s *wire.Cluster) error {
 	if g.app.JSON() {
 		return g.app.PrintJSON(s)
 	}
@@ -88,7 +90,7 @@ func (g *group) showCluster(s *wire.Cluster) error {
 }
 
 // showIsolated lists log entries that made the state machine panic.
-func (g *group) showIsolated(list []wire.IsolatedEntry) error {
+func (g *Group) showIsolated(list []wire.IsolatedEntry) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -100,7 +102,7 @@ func (g *group) showIsolated(list []wire.IsolatedEntry) error {
 	return t.Write(g.app.Out, g.app.Screen)
 }
 
-func (g *group) clusterJoin() *cobra.Command {
+func (g *Group) clusterJoin() *cobra.Command {
 	var node wire.Join
 	cmd := &cobra.Command{
 		Use:   "join NODE --http-addr HOST:PORT --raft-addr HOST:PORT",
@@ -133,14 +135,14 @@ automatically. Use this command to change the address of a node.`,
 	return cmd
 }
 
-func (g *group) firstServer() string {
+func (g *Group) firstServer() string {
 	if len(g.app.Servers) > 0 {
 		return g.app.Servers[0]
 	}
 	return windrow.DefaultServer
 }
 
-func (g *group) clusterRemove() *cobra.Command {
+func (g *Group) clusterRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove NODE",
 		Short:             "Delete a node from the cluster permanently",
@@ -156,7 +158,7 @@ func (g *group) clusterRemove() *cobra.Command {
 	}
 }
 
-func (g *group) clusterTransfer() *cobra.Command {
+func (g *Group) clusterTransfer() *cobra.Command {
 	return &cobra.Command{
 		Use:               "transfer [NODE]",
 		Short:             "Transfer leadership to a node, or to the most suitable one",
@@ -176,7 +178,7 @@ func (g *group) clusterTransfer() *cobra.Command {
 	}
 }
 
-func (g *group) workerList() *cobra.Command {
+func (g *Group) workerList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the workers and their load",
@@ -196,7 +198,7 @@ func (g *group) workerList() *cobra.Command {
 // askClusterEvery is the time between two looks at the cluster.
 const askClusterEvery = 200 * time.Millisecond
 
-func (g *group) clusterWait() *cobra.Command {
+func (g *Group) clusterWait() *cobra.Command {
 	timeout := 5 * time.Minute
 	cmd := &cobra.Command{
 		Use:   "wait",
@@ -223,7 +225,7 @@ before you continue with the next one.`,
 // waitForServers returns the status of the cluster once all servers are ready. Until then,
 // it prints what it waits for. A new cluster stores the administrator's token just after it
 // has a leader, so even a refused token is no reason to give up.
-func (g *group) waitForServers(ctx context.Context, c *windrow.Client) (*wire.Cluster, error) {
+func (g *Group) waitForServers(ctx context.Context, c *windrow.Client) (*wire.Cluster, error) {
 	var known uint64 // the index that all servers must reach
 	reason := ""
 	for {
@@ -269,7 +271,7 @@ func unready(s *wire.Cluster, index uint64) error {
 	return nil
 }
 
-func (g *group) doctorCommand() *cobra.Command {
+func (g *Group) doctorCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what is wrong with the cluster, and what to do",
@@ -302,7 +304,7 @@ code is 1 if there is an error, and 0 if there are only warnings.`,
 	}
 }
 
-func (g *group) showDiagnosis(d *wire.Diagnosis) {
+func (g *Group) showDiagnosis(d *wire.Diagnosis) {
 	fmt.Fprintf(g.app.Out, "Examined %s\n", terminal.Clean(strings.Join(d.Nodes, ", ")))
 	if len(d.Findings) == 0 {
 		fmt.Fprintln(g.app.Out, "No problems found")

@@ -34,7 +34,7 @@ const (
 	raftPort = "8090"
 )
 
-func (g *group) clusterInit() *cobra.Command {
+func (g *Group) clusterInit() *cobra.Command {
 	var (
 		workers, limits []string
 		dir             string

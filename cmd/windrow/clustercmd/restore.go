@@ -20,7 +20,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) restoreCommand() *cobra.Command {
+func (g *Group) restoreCommand() *cobra.Command {
 	r := &restoration{group: g}
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -71,7 +71,7 @@ own tokens and its audit log instead.`,
 
 // seekable opens a file or an object, which can be read several times. It copies standard
 // input to a temporary file.
-func (g *group) seekable(ctx context.Context, name string) (from io.ReadSeeker, done func(), err error) {
+func (g *Group) seekable(ctx context.Context, name string) (from io.ReadSeeker, done func(), err error) {
 	if s3.IsURL(name) {
 		o, err := readObject(ctx, name)
 		return o, func() { _ = o.Close() }, err
@@ -94,7 +94,7 @@ func (g *group) seekable(ctx context.Context, name string) (from io.ReadSeeker, 
 
 // restoration restores one backup.
 type restoration struct {
-	group               *group
+	group               *Group
 	client              *windrow.Client
 	file                io.ReadSeeker
 	replace, withoutKey bool

@@ -14,7 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) secretsKeyCommand() *cobra.Command {
+func (g *Group) secretsKeyCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "secrets-key",
 		Short:   "Rotate the key that encrypts secrets",
@@ -24,7 +24,7 @@ func (g *group) secretsKeyCommand() *cobra.Command {
 	return cmd
 }
 
-func (g *group) secretsKeyList() *cobra.Command {
+func (g *Group) secretsKeyList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the keys, and how many secrets each encrypts",
@@ -55,7 +55,7 @@ func (g *group) secretsKeyList() *cobra.Command {
 // keyPoll is the time between requests for the progress of a rotation.
 const keyPoll = 500 * time.Millisecond
 
-func (g *group) secretsKeyRotate() *cobra.Command {
+func (g *Group) secretsKeyRotate() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the key that encrypts secrets",
@@ -99,7 +99,7 @@ was replaced.`,
 }
 
 // awaitKey waits until the active key encrypts all secrets.
-func (g *group) awaitKey(ctx context.Context, c *windrow.Client, keys *wire.SecretsKeys) (*wire.SecretsKeys, error) {
+func (g *Group) awaitKey(ctx context.Context, c *windrow.Client, keys *wire.SecretsKeys) (*wire.SecretsKeys, error) {
 	said := -1
 	for keys.Remaining > 0 {
 		if keys.Remaining != said {
@@ -119,7 +119,7 @@ func (g *group) awaitKey(ctx context.Context, c *windrow.Client, keys *wire.Secr
 	return keys, nil
 }
 
-func (g *group) secretsKeyDelete() *cobra.Command {
+func (g *Group) secretsKeyDelete() *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete KEY",
 		Short: "Delete an old key from all servers",

@@ -19,7 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/secretfile"
 )
 
-func (g *group) tlsCommand() *cobra.Command {
+func (g *Group) tlsCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "tls",
 		Short:   "Create certificates for the nodes of a cluster",
@@ -29,7 +29,7 @@ func (g *group) tlsCommand() *cobra.Command {
 	return cmd
 }
 
-func (g *group) tlsInit() *cobra.Command {
+func (g *Group) tlsInit() *cobra.Command {
 	var (
 		workers, limits []string
 		dir             string
@@ -99,7 +99,7 @@ func checkDays(days int) error {
 
 // certificateTime returns the time from which new certificates are valid. The clocks of
 // other machines may be behind.
-func (g *group) certificateTime() time.Time { return g.app.Now().Add(-time.Hour) }
+func (g *Group) certificateTime() time.Time { return g.app.Now().Add(-time.Hour) }
 
 // certifiedNode is a node that needs a certificate.
 type certifiedNode struct {
@@ -154,7 +154,7 @@ func limitWorkers(nodes []certifiedNode, limits []string) error {
 	return nil
 }
 
-func (g *group) tlsRotate() *cobra.Command {
+func (g *Group) tlsRotate() *cobra.Command {
 	var (
 		dir    string
 		finish bool

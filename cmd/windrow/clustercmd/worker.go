@@ -14,7 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) workerCommand() *cobra.Command {
+func (g *Group) workerCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "worker",
 		Short:   "Show, drain and limit workers",
@@ -26,7 +26,7 @@ func (g *group) workerCommand() *cobra.Command {
 	return cmd
 }
 
-func (g *group) workerFields(f *terminal.Fields, w *wire.Worker) {
+func (g *Group) workerFields(f *terminal.Fields, w *wire.Worker) {
 	f.Add("Node", w.ID)
 	f.Add("State", cli.WorkerState(w, g.app.Now()))
 	f.Add("Busy", fmt.Sprint(w.Outstanding))
@@ -49,7 +49,7 @@ func (g *group) workerFields(f *terminal.Fields, w *wire.Worker) {
 	f.Add("Connected", g.app.Moment(w.ConnectedAt))
 }
 
-func (g *group) workerShow() *cobra.Command {
+func (g *Group) workerShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show NODE",
 		Short:             "Show a worker",
@@ -67,7 +67,7 @@ func (g *group) workerShow() *cobra.Command {
 	}
 }
 
-func (g *group) workerVerb(verb, about string, do func(*windrow.WorkerService, context.Context, string) (*wire.Worker, error)) *cobra.Command {
+func (g *Group) workerVerb(verb, about string, do func(*windrow.WorkerService, context.Context, string) (*wire.Worker, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " NODE",
 		Short:             about,
@@ -84,7 +84,7 @@ func (g *group) workerVerb(verb, about string, do func(*windrow.WorkerService, c
 	}
 }
 
-func (g *group) workerConcurrency() *cobra.Command {
+func (g *Group) workerConcurrency() *cobra.Command {
 	return &cobra.Command{
 		Use:   "concurrency NODE N",
 		Short: "Set a worker's concurrency (0 restores its --concurrency)",

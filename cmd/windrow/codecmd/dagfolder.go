@@ -16,7 +16,7 @@ import (
 )
 
 // readDAGs checks DAG files as an upload does, and reports which would be stored.
-func (g *group) readDAGs(ctx context.Context, path string) (*projectReport, error) {
+func (g *Group) readDAGs(ctx context.Context, path string) (*projectReport, error) {
 	c, err := loader.Open(ctx, g.app, path, loader.Options{})
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (g *group) readDAGs(ctx context.Context, path string) (*projectReport, erro
 
 // tryUpload returns the module that an upload would store. It asks a node, which has the variables, connections and pools.
 // Without one, it runs the same code on this machine.
-func (g *group) tryUpload(ctx context.Context, c *loader.Code, name string) (*wire.Module, error) {
+func (g *Group) tryUpload(ctx context.Context, c *loader.Code, name string) (*wire.Module, error) {
 	if !cli.ModuleNamePattern.MatchString(name) {
 		name = "dags" // the upload needs --name
 	}

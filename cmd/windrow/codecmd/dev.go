@@ -35,7 +35,7 @@ import (
 // devSession builds, uploads and runs a module after every change in its
 // folder.
 type devSession struct {
-	group      *group
+	group      *Group
 	path, name string
 	call       func() (wire.Call, error) // nil if no task should run
 	logs, raw  bool
@@ -48,8 +48,7 @@ type devSession struct {
 }
 
 // DevCommand returns the command "dev".
-func DevCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) DevCommand() *cobra.Command {
 	d := &devSession{group: g, lookAgain: 300 * time.Millisecond}
 	var flags callargs.Flags
 	var task string
@@ -293,7 +292,7 @@ func (d *devSession) awaitChange(ctx context.Context, watch func() map[string]st
 
 // moduleLog prints the logs and failures of a module's tasks, whoever has started them.
 type moduleLog struct {
-	group  *group
+	group  *Group
 	client *windrow.Client
 	tasks  sync.Map // the names of the module's tasks
 	work   sync.WaitGroup
@@ -360,7 +359,7 @@ func (l *moduleLog) print(e *wire.Event, line string) {
 }
 
 // serverOf returns the URL of the first node that the command line uses.
-func (g *group) serverOf() string {
+func (g *Group) serverOf() string {
 	if len(g.app.Servers) == 0 {
 		return windrow.DefaultServer
 	}
@@ -368,7 +367,7 @@ func (g *group) serverOf() string {
 }
 
 // freeLocalAddress returns the address of the only server if that is on this machine, and nothing listens there.
-func (g *group) freeLocalAddress(ctx context.Context) (netip.AddrPort, bool) {
+func (g *Group) freeLocalAddress(ctx context.Context) (netip.AddrPort, bool) {
 	host := strings.TrimSuffix(strings.TrimPrefix(g.serverOf(), "http://"), "/")
 	address, err := netip.ParseAddrPort(strings.Replace(host, "localhost:", "127.0.0.1:", 1))
 	if err != nil || len(g.app.Servers) > 1 || !address.Addr().IsLoopback() {
@@ -400,7 +399,7 @@ const (
 )
 
 // startNode starts windrowd with its data in the current folder, and waits until it is ready. stop ends it.
-func (g *group) startNode(ctx context.Context, address netip.AddrPort) (stop func(), err error) {
+func (g *Group) startNode(ctx context.Context, address netip.AddrPort) (stop func(), err error) {
 	program, err := nodeProgram()
 	if err != nil {
 		return nil, cli.Usagef("no node runs at %s, and windrowd is not installed: put it beside windrow, or set WINDROW_SERVER", address)

@@ -72,8 +72,7 @@ func (r *projectReport) localPaths(local func(string) string) {
 }
 
 // ImportCommand returns the command "import".
-func ImportCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) ImportCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "import",
 		Short: "Check what of a Celery or Airflow project runs as it is",
@@ -95,7 +94,7 @@ node is reachable, it does this as a dry run, with its variables, connections an
 	return cmd
 }
 
-func (g *group) importKind(kind, argument, short, example, long string) *cobra.Command {
+func (g *Group) importKind(kind, argument, short, example, long string) *cobra.Command {
 	var compare bool
 	var program string
 	cmd := &cobra.Command{

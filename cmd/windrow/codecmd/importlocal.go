@@ -20,7 +20,7 @@ import (
 
 // readProject imports a project in a sandbox on this machine, and reports what
 // runs as it is.
-func (g *group) readProject(ctx context.Context, path string) (*projectReport, error) {
+func (g *Group) readProject(ctx context.Context, path string) (*projectReport, error) {
 	m, script, err := localrun.Module(ctx, g.app, path, loader.ModuleName(path), loader.Options{Report: true})
 	if err != nil {
 		return nil, err

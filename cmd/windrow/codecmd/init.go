@@ -29,8 +29,7 @@ var templates embed.FS
 const sdkFolder = "windrow-sdk"
 
 // InitCommand returns the command "init".
-func InitCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) InitCommand() *cobra.Command {
 	var lang string
 	cmd := &cobra.Command{
 		Use:   "init NAME",

@@ -40,7 +40,7 @@ type inspectedName struct {
 	Type string `json:"type"`
 }
 
-func (g *group) moduleInspect() *cobra.Command {
+func (g *Group) moduleInspect() *cobra.Command {
 	var version uint32
 	cmd := &cobra.Command{
 		Use:   "inspect PATH|NAME",
@@ -73,7 +73,7 @@ need no node. A NAME is downloaded from a node.`,
 
 // moduleBytes reads a local file or downloads the module with the given name.
 // Anything that looks like a path is a file.
-func (g *group) moduleBytes(cmd *cobra.Command, what string, version uint32) ([]byte, error) {
+func (g *Group) moduleBytes(cmd *cobra.Command, what string, version uint32) ([]byte, error) {
 	_, err := os.Stat(what)
 	if err == nil || what == "-" || strings.HasSuffix(what, ".wasm") || strings.ContainsRune(what, os.PathSeparator) {
 		c, err := loader.Open(cmd.Context(), g.app, what, loader.Options{})
@@ -133,7 +133,7 @@ type sourceInspection struct {
 }
 
 // inspectSource prints the content of a source archive.
-func (g *group) inspectSource(name string, b []byte) error {
+func (g *Group) inspectSource(name string, b []byte) error {
 	m, err := archive.Check(b)
 	if err != nil {
 		return &loader.RejectedError{Err: err}

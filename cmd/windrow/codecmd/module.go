@@ -22,8 +22,7 @@ import (
 )
 
 // ModuleCommand returns the command "module".
-func ModuleCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) ModuleCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "module",
 		Short:   "Show, stop and delete modules, and build wheels for them",
@@ -41,7 +40,7 @@ func taskList(m *wire.Module) string {
 	return strings.Join(names, ", ")
 }
 
-func (g *group) moduleList() *cobra.Command {
+func (g *Group) moduleList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List modules with their newest versions",
@@ -63,7 +62,7 @@ func (g *group) moduleList() *cobra.Command {
 	}
 }
 
-func (g *group) moduleShow() *cobra.Command {
+func (g *Group) moduleShow() *cobra.Command {
 	var version uint32
 	cmd := &cobra.Command{
 		Use:               "show NAME",
@@ -83,7 +82,7 @@ func (g *group) moduleShow() *cobra.Command {
 	return cmd
 }
 
-func (g *group) moduleFields(f *terminal.Fields, m *wire.Module) {
+func (g *Group) moduleFields(f *terminal.Fields, m *wire.Module) {
 	f.Add("Name", m.Name)
 	if m.Stopped {
 		f.Add("State", "stopped: windrow module resume "+m.Name)
@@ -152,7 +151,7 @@ func numbers(list []uint32) string {
 	return strings.Join(words, ", ")
 }
 
-func (g *group) moduleRemove() *cobra.Command {
+func (g *Group) moduleRemove() *cobra.Command {
 	var version uint32
 	cmd := &cobra.Command{
 		Use:               "remove NAME",
@@ -176,7 +175,7 @@ func (g *group) moduleRemove() *cobra.Command {
 	return cmd
 }
 
-func (g *group) moduleDownload() *cobra.Command {
+func (g *Group) moduleDownload() *cobra.Command {
 	var version uint32
 	var file string
 	cmd := &cobra.Command{
@@ -241,7 +240,7 @@ func writeFile(file string, write func(io.Writer) error) error {
 	return nil
 }
 
-func (g *group) moduleStop() *cobra.Command {
+func (g *Group) moduleStop() *cobra.Command {
 	cmd := g.moduleControl("stop", (*windrow.ModuleService).Stop, "module %s is stopped")
 	cmd.Short = "Stop a module, including its running tasks"
 	cmd.Long = "Stop the running tasks of a module, and start no new ones until you resume it. New\ncalls are rejected. Waiting tasks are kept. " +
@@ -249,13 +248,13 @@ func (g *group) moduleStop() *cobra.Command {
 	return cmd
 }
 
-func (g *group) moduleResume() *cobra.Command {
+func (g *Group) moduleResume() *cobra.Command {
 	cmd := g.moduleControl("resume", (*windrow.ModuleService).Resume, "module %s is active")
 	cmd.Short = "Resume a stopped module"
 	return cmd
 }
 
-func (g *group) moduleControl(verb string, do func(*windrow.ModuleService, context.Context, string) (*wire.Module, error), said string) *cobra.Command {
+func (g *Group) moduleControl(verb string, do func(*windrow.ModuleService, context.Context, string) (*wire.Module, error), said string) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " NAME",
 		Example:           "  windrow module " + verb + " sums",
@@ -272,8 +271,7 @@ func (g *group) moduleControl(verb string, do func(*windrow.ModuleService, conte
 }
 
 // RollbackCommand returns the command "rollback".
-func RollbackCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) RollbackCommand() *cobra.Command {
 	var to uint32
 	cmd := &cobra.Command{
 		Use:   "rollback [MODULE]",
@@ -337,7 +335,7 @@ func previousVersion(m *wire.Module) uint32 {
 }
 
 // historyLines lists versions with their times, authors and commits.
-func (g *group) historyLines(history []wire.ModuleVersion) string {
+func (g *Group) historyLines(history []wire.ModuleVersion) string {
 	lines := make([]string, len(history))
 	for i, v := range history {
 		parts := []string{fmt.Sprint(v.Version), g.app.Moment(v.CreatedAt)}
@@ -352,7 +350,7 @@ func (g *group) historyLines(history []wire.ModuleVersion) string {
 	return strings.Join(lines, "\n")
 }
 
-func (g *group) wheelCommand() *cobra.Command {
+func (g *Group) wheelCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "wheel",
 		Short:   "Build Python packages with compiled code for the sandbox",

@@ -22,8 +22,11 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // push is an upload of a module from the command line.
 type push struct {
@@ -42,8 +45,7 @@ func (p *push) flags(cmd *cobra.Command) {
 }
 
 // PushCommand returns the command "push".
-func PushCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) PushCommand() *cobra.Command {
 	var p push
 	cmd := &cobra.Command{
 		Use:   "push PATH",
@@ -78,7 +80,7 @@ version, and the command lists its error and exits with code 4.`,
 }
 
 // push uploads a module and prints what it contains.
-func (g *group) push(ctx context.Context, p *push) (err error) {
+func (g *Group) push(ctx context.Context, p *push) (err error) {
 	name := p.name
 	if name == "" {
 		name = loader.ModuleName(p.path)
@@ -131,7 +133,7 @@ func (g *group) push(ctx context.Context, p *push) (err error) {
 	return err
 }
 
-func (g *group) showPushed(ctx context.Context, client *windrow.Client, m *wire.Module, created bool) error {
+func (g *Group) showPushed(ctx context.Context, client *windrow.Client, m *wire.Module, created bool) error {
 	g.warnOfChanges(m)
 	return g.app.Show(m, func(f *terminal.Fields) {
 		version := fmt.Sprintf("%s version %d, %s", m.Name, m.Version, terminal.Size(m.Size))
@@ -156,7 +158,7 @@ func pushedTasks(m *wire.Module) string {
 }
 
 // withNextRun lists workflows or schedules with the time of their next run.
-func (g *group) withNextRun(ctx context.Context, client *windrow.Client, list []wire.ModuleWorkflow) string {
+func (g *Group) withNextRun(ctx context.Context, client *windrow.Client, list []wire.ModuleWorkflow) string {
 	lines := make([]string, len(list))
 	for i, w := range list {
 		lines[i] = w.Name
@@ -205,7 +207,7 @@ func changeLines(changes []wire.ModuleChange) string {
 }
 
 // warnOfChanges prints the effects of an upload that can surprise its author.
-func (g *group) warnOfChanges(m *wire.Module) {
+func (g *Group) warnOfChanges(m *wire.Module) {
 	var removed []string
 	for _, c := range m.Changes {
 		switch details := strings.Join(c.Details, ", "); {
@@ -223,7 +225,7 @@ func (g *group) warnOfChanges(m *wire.Module) {
 }
 
 // showDryRun prints what an upload would change.
-func (g *group) showDryRun(ctx context.Context, client *windrow.Client, m *wire.Module) error {
+func (g *Group) showDryRun(ctx context.Context, client *windrow.Client, m *wire.Module) error {
 	what := m.Name + " would be created"
 	current, err := client.Modules.Get(ctx, m.Name, 0)
 	switch {

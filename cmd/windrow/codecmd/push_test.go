@@ -18,7 +18,7 @@ func TestPush_saysWhichSchedulesArePaused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &group{}
+	g := &Group{}
 	got := g.withNextRun(t.Context(), c, []wire.ModuleWorkflow{{Name: "on"}, {Name: "paused"}, {Name: "none"}})
 	want := "on  runs next at " + clitest.Noon.UTC().Format("2006-01-02 15:04:05 UTC") + "\npaused  is paused: windrow schedule resume paused\nnone"
 	if got != want {

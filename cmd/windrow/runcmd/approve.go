@@ -14,7 +14,7 @@ import (
 )
 
 // runApprove returns the command approve or reject.
-func (g *group) runApprove(verb, about string) *cobra.Command {
+func (g *Group) runApprove(verb, about string) *cobra.Command {
 	var as string
 	answer, done := (*windrow.StepService).Reject, "rejected"
 	if verb == "approve" {
@@ -76,7 +76,7 @@ func stepToApprove(ctx context.Context, c *windrow.Client, args []string) (strin
 	return open[0], nil
 }
 
-func (g *group) runAnswer() *cobra.Command {
+func (g *Group) runAnswer() *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
 		Use:               "answer ID STEP [JSON]",
@@ -94,7 +94,7 @@ func (g *group) runAnswer() *cobra.Command {
 	return cmd
 }
 
-func (g *group) runSignal() *cobra.Command {
+func (g *Group) runSignal() *cobra.Command {
 	return &cobra.Command{
 		Use:               "signal ID NAME [JSON]",
 		Short:             "Send a signal to a workflow run",
@@ -110,7 +110,7 @@ func (g *group) runSignal() *cobra.Command {
 }
 
 // tell sends a JSON value to a run, and prints done with the state of the run.
-func (g *group) tell(args []string, done string, do func(*windrow.Client, json.RawMessage) (*wire.Started, error)) error {
+func (g *Group) tell(args []string, done string, do func(*windrow.Client, json.RawMessage) (*wire.Started, error)) error {
 	value, err := cli.SentValue(args)
 	if err != nil {
 		return err

@@ -14,8 +14,7 @@ import (
 )
 
 // CanvasCommand returns the command "canvas".
-func CanvasCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) CanvasCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "canvas",
 		Short:   "Run several tasks together: chains, groups, chords and maps",
@@ -25,7 +24,7 @@ func CanvasCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) canvasRun() *cobra.Command {
+func (g *Group) canvasRun() *cobra.Command {
 	var key string
 	var raw bool
 	wait := true

@@ -17,7 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) runLogsCommand() *cobra.Command {
+func (g *Group) runLogsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:               "logs ID [STEP]",
 		Short:             "Print the logs and errors of a run, with the items of its maps",

@@ -18,7 +18,7 @@ import (
 
 var marks = []string{wire.StateSuccess, wire.StateFailure, wire.StateSkipped}
 
-func (g *group) runRetry() *cobra.Command {
+func (g *Group) runRetry() *cobra.Command {
 	var which wire.Clear
 	var alone, all bool
 	var items []uint
@@ -89,7 +89,7 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 	return cmd
 }
 
-func (g *group) runNote() *cobra.Command {
+func (g *Group) runNote() *cobra.Command {
 	return &cobra.Command{
 		Use:               "note ID TEXT",
 		Short:             "Set the note of a workflow run",
@@ -102,7 +102,7 @@ func (g *group) runNote() *cobra.Command {
 	}
 }
 
-func (g *group) runMark() *cobra.Command {
+func (g *Group) runMark() *cobra.Command {
 	return &cobra.Command{
 		Use:               "mark ID STEP (success | failed | skipped)",
 		Short:             "Set the state of a step of a workflow run",

@@ -16,12 +16,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // RunCommand returns the command "run".
-func RunCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) RunCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "run",
 		Short:   "Show, retry, approve, cancel and pause runs",
@@ -48,7 +50,7 @@ func RunCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) runVerb(verb, about string, do func(*windrow.RunService, context.Context, string) (*wire.Started, error)) *cobra.Command {
+func (g *Group) runVerb(verb, about string, do func(*windrow.RunService, context.Context, string) (*wire.Started, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " ID…",
 		Short:             about,
@@ -71,7 +73,7 @@ func (g *group) runVerb(verb, about string, do func(*windrow.RunService, context
 	}
 }
 
-func (g *group) runFiles() *cobra.Command {
+func (g *Group) runFiles() *cobra.Command {
 	return &cobra.Command{
 		Use:               "files ID [PATH]",
 		Short:             "List the files of a workflow run, or print one",
@@ -95,7 +97,7 @@ func (g *group) runFiles() *cobra.Command {
 	}
 }
 
-func (g *group) runList() *cobra.Command {
+func (g *Group) runList() *cobra.Command {
 	filter := windrow.RunFilter{Modules: true}
 	var since, until string
 	var limit int
@@ -135,7 +137,7 @@ func (g *group) runList() *cobra.Command {
 	return cmd
 }
 
-func (g *group) runRow(r wire.Run) []string {
+func (g *Group) runRow(r wire.Run) []string {
 	state := r.State
 	if r.Paused && !wire.RunFinal(state) {
 		state = "paused"
@@ -155,7 +157,7 @@ func runState(r *wire.Run) string {
 // runTook returns the duration of a run, as the web UI does.
 func runTook(r *wire.Run) string { return cli.Between(wire.Time{Time: beginOf(r)}, r.FinishedAt) }
 
-func (g *group) runDelete() *cobra.Command {
+func (g *Group) runDelete() *cobra.Command {
 	var which wire.DeleteRuns
 	var until string
 	cmd := &cobra.Command{

@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) runShow() *cobra.Command {
+func (g *Group) runShow() *cobra.Command {
 	var wait string
 	var timeline bool
 	cmd := &cobra.Command{
@@ -50,7 +50,7 @@ func (g *group) runShow() *cobra.Command {
 	return cmd
 }
 
-func (g *group) runFields(f *terminal.Fields, r *wire.Run) {
+func (g *Group) runFields(f *terminal.Fields, r *wire.Run) {
 	f.Add("ID", r.ID)
 	f.Add("Kind", r.Kind)
 	if r.Workflow != "" {
@@ -95,7 +95,7 @@ func (g *group) runFields(f *terminal.Fields, r *wire.Run) {
 const shownTasks = 100
 
 // runTable lists the tasks of a run.
-func (g *group) runTable(ctx context.Context, c *windrow.Client, r *wire.Run) error {
+func (g *Group) runTable(ctx context.Context, c *windrow.Client, r *wire.Run) error {
 	t := terminal.NewTable("STEP", "STATE", "?>ATTEMPT", "?>ELAPSED", "?TASK", "ID", "RESULT")
 	tasks, more, err := firstTasks(ctx, c, r)
 	if err != nil {
@@ -120,7 +120,7 @@ func firstTasks(ctx context.Context, c *windrow.Client, r *wire.Run) (tasks []wi
 	return tasks, false, err
 }
 
-func (g *group) noteMoreTasks(more bool) {
+func (g *Group) noteMoreTasks(more bool) {
 	if more {
 		g.app.Remark("More than %d; -o json shows up to %d.", shownTasks, wire.MaxRunTasks)
 	}

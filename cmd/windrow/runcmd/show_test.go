@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -36,9 +39,11 @@ func TestRunViews(t *testing.T) {
 		"run-show":     {"run", "show", "9c41e07b"},
 		"run-timeline": {"run", "show", "9c41e07b", "--timeline"},
 	} {
-		t.Run(name, func(t *testing.T) { clitest.InvokeCommand(t, terminal.Screen{}, RunCommand, args...).Golden(t, name) })
+		t.Run(name, func(t *testing.T) {
+			clitest.InvokeCommand(t, terminal.Screen{}, newRunCommand, args...).Golden(t, name)
+		})
 		t.Run(name+"-80", func(t *testing.T) {
-			clitest.InvokeCommand(t, clitest.TerminalOf(80), RunCommand, args...).Golden(t, name+"-80")
+			clitest.InvokeCommand(t, clitest.TerminalOf(80), newRunCommand, args...).Golden(t, name+"-80")
 		})
 	}
 	t.Run("log", func(t *testing.T) {
@@ -81,3 +86,5 @@ func TestRunTook_agreesWithTheWebUI(t *testing.T) {
 		t.Errorf("a retried run took %s, want 28s", got)
 	}
 }
+
+func newRunCommand(app *cli.App) *cobra.Command { return New(app).RunCommand() }

@@ -18,7 +18,7 @@ const (
 )
 
 // timeline shows when each node of a run waited and ran.
-func (g *group) timeline(ctx context.Context, c *windrow.Client, r *wire.Run) error {
+func (g *Group) timeline(ctx context.Context, c *windrow.Client, r *wire.Run) error {
 	tasks, more, err := firstTasks(ctx, c, r)
 	if err != nil {
 		return err

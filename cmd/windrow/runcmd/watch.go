@@ -17,7 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) runWatch() *cobra.Command {
+func (g *Group) runWatch() *cobra.Command {
 	var raw bool
 	cmd := &cobra.Command{
 		Use:   "watch ID",

@@ -20,8 +20,7 @@ import (
 )
 
 // ConnectionCommand returns the command "connection".
-func ConnectionCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) ConnectionCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "connection",
 		Short:   "Manage connections to external systems",
@@ -31,10 +30,10 @@ func ConnectionCommand(app *cli.App) *cobra.Command {
 		kind: "connection", example: "github", short: "Show a connection without its secrets",
 		service: func(c *windrow.Client) settingService[wire.Connection] { return c.Connections },
 		heads:   []string{"NAME", "?>VERSION", "?UPDATED", "TYPE", "ADDRESS", "MODULES"},
-		row: func(g *group, c wire.Connection) []string {
+		row: func(g *Group, c wire.Connection) []string {
 			return g.settingRow(c.Name, c.Version, c.UpdatedAt, c.Type, leadsTo(&c), strings.Join(c.Modules, ","))
 		},
-		show: func(g *group, c *wire.Connection) error {
+		show: func(g *Group, c *wire.Connection) error {
 			return g.app.Show(c, func(f *terminal.Fields) { g.connectionFields(f, c) })
 		},
 	}
@@ -58,7 +57,7 @@ func leadsTo(c *wire.Connection) string {
 	return c.Host
 }
 
-func (g *group) connectionFields(f *terminal.Fields, c *wire.Connection) {
+func (g *Group) connectionFields(f *terminal.Fields, c *wire.Connection) {
 	f.Add("Name", c.Name)
 	f.Add("Type", c.Type)
 	f.Add("Description", c.Description)
@@ -75,7 +74,7 @@ func (g *group) connectionFields(f *terminal.Fields, c *wire.Connection) {
 	f.Add("Updated", g.app.Ago(c.UpdatedAt.Time))
 }
 
-func (g *group) connectionTest(known cli.Names) *cobra.Command {
+func (g *Group) connectionTest(known cli.Names) *cobra.Command {
 	return &cobra.Command{
 		Use:   "test NAME",
 		Short: "Connect to the external system and log in",
@@ -152,7 +151,7 @@ func (f *connectionFlags) add(cmd *cobra.Command) {
 	s.StringVar(&f.set.Description, "description", "", "description `TEXT`")
 }
 
-func (f *connectionFlags) settings(g *group) (wire.ConnectionSettings, error) {
+func (f *connectionFlags) settings(g *Group) (wire.ConnectionSettings, error) {
 	s := f.set
 	if f.noSecrets {
 		s.Password, s.Token, s.Headers = new(string), new(string), map[string]string{}
@@ -195,7 +194,7 @@ func (f *connectionFlags) settings(g *group) (wire.ConnectionSettings, error) {
 }
 
 // addExtra adds the members of extra that have flags of their own.
-func (f *connectionFlags) addExtra(g *group, s *wire.ConnectionSettings) error {
+func (f *connectionFlags) addExtra(g *Group, s *wire.ConnectionSettings) error {
 	set := func(member string, value any) {
 		if s.Extra == nil {
 			s.Extra = map[string]json.RawMessage{}
@@ -219,7 +218,7 @@ func (f *connectionFlags) addExtra(g *group, s *wire.ConnectionSettings) error {
 	return p.Err
 }
 
-func (g *group) connectionPut(known cli.Names) *cobra.Command {
+func (g *Group) connectionPut(known cli.Names) *cobra.Command {
 	flags := &connectionFlags{}
 	cmd := &cobra.Command{
 		Use:   "put NAME [URL]",
@@ -265,7 +264,7 @@ also be one of Airflow or SQLAlchemy. To keep a password out of your shell's his
 }
 
 // readAddress fills the settings from a URL, which can also be in a file.
-func (g *group) readAddress(s *wire.ConnectionSettings, from string) error {
+func (g *Group) readAddress(s *wire.ConnectionSettings, from string) error {
 	raw, err := cli.FlagValue("URL", from, g.app.In)
 	if err != nil {
 		return err
@@ -288,7 +287,7 @@ func (g *group) readAddress(s *wire.ConnectionSettings, from string) error {
 }
 
 // readPassword asks for a password without showing it.
-func (g *group) readPassword(prompt string) (string, error) {
+func (g *Group) readPassword(prompt string) (string, error) {
 	f, ok := g.app.In.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
 		return "", cli.Usagef("--ask-password needs a terminal: use --password-file instead")

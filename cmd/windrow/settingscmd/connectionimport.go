@@ -25,7 +25,7 @@ type imported struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-func (g *group) connectionImport() *cobra.Command {
+func (g *Group) connectionImport() *cobra.Command {
 	var existing string
 	cmd := &cobra.Command{
 		Use:   "import FILE",
@@ -52,7 +52,7 @@ for each. The command lists the connections that it skipped, and why.`,
 	return cmd
 }
 
-func (g *group) readAirflow(path string) ([]airflow.Connection, error) {
+func (g *Group) readAirflow(path string) ([]airflow.Connection, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return airflow.ReadFolder(path)
 	}
@@ -66,7 +66,7 @@ func (g *group) readAirflow(path string) ([]airflow.Connection, error) {
 	return airflow.Read(raw)
 }
 
-func (g *group) importConnections(cmd *cobra.Command, list []airflow.Connection, existing string) error {
+func (g *Group) importConnections(cmd *cobra.Command, list []airflow.Connection, existing string) error {
 	c, err := g.app.Connect()
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (g *group) importConnections(cmd *cobra.Command, list []airflow.Connection,
 	return cli.FailCheck(fmt.Errorf("%d of %d connections were skipped", skipped, len(list)))
 }
 
-func (g *group) showImported(list []imported) error {
+func (g *Group) showImported(list []imported) error {
 	if g.app.JSON() {
 		return g.app.PrintJSON(list)
 	}
@@ -125,7 +125,7 @@ func (g *group) showImported(list []imported) error {
 	return t.Write(g.app.Out, g.app.Screen)
 }
 
-func (g *group) connectionExport() *cobra.Command {
+func (g *Group) connectionExport() *cobra.Command {
 	return &cobra.Command{
 		Use:   "export [FILE]",
 		Short: "Write all connections to a file, without their secrets",

@@ -15,8 +15,7 @@ import (
 )
 
 // NamespaceCommand returns the command "namespace".
-func NamespaceCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) NamespaceCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "namespace",
 		Short:   "Manage namespaces: set quotas, stop and resume",
@@ -26,7 +25,7 @@ func NamespaceCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) namespaceList() *cobra.Command {
+func (g *Group) namespaceList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List namespaces with their usage",
@@ -84,7 +83,7 @@ func namespaceFields(f *terminal.Fields, n *wire.Namespace) {
 	}
 }
 
-func (g *group) namespaceShow() *cobra.Command {
+func (g *Group) namespaceShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show NAME",
 		Short:             "Show a namespace with its quotas",
@@ -101,7 +100,7 @@ func (g *group) namespaceShow() *cobra.Command {
 	}
 }
 
-func (g *group) namespaceSet() *cobra.Command {
+func (g *Group) namespaceSet() *cobra.Command {
 	var quotas, network []string
 	var about string
 	var nodeIdentity bool
@@ -166,7 +165,7 @@ func quotasGiven(list []string) (map[string]*int64, error) {
 	return set, nil
 }
 
-func (g *group) namespaceRemove() *cobra.Command {
+func (g *Group) namespaceRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove NAME",
 		Short:             "Delete the settings of a namespace",
@@ -183,7 +182,7 @@ func (g *group) namespaceRemove() *cobra.Command {
 	}
 }
 
-func (g *group) namespaceStop() *cobra.Command {
+func (g *Group) namespaceStop() *cobra.Command {
 	var revoke bool
 	cmd := &cobra.Command{
 		Use:   "stop NAME",
@@ -205,7 +204,7 @@ func (g *group) namespaceStop() *cobra.Command {
 	return cmd
 }
 
-func (g *group) namespaceResume() *cobra.Command {
+func (g *Group) namespaceResume() *cobra.Command {
 	return &cobra.Command{
 		Use:               "resume NAME",
 		Short:             "Resume a stopped namespace",

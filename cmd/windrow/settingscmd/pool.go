@@ -12,7 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) poolCommand() *cobra.Command {
+func (g *Group) poolCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "pool",
 		Short:   "Limit how many tasks run at the same time in the whole cluster",
@@ -22,7 +22,7 @@ func (g *group) poolCommand() *cobra.Command {
 	return cmd
 }
 
-func (g *group) poolList() *cobra.Command {
+func (g *Group) poolList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List pools with their usage",
@@ -44,7 +44,7 @@ func poolFields(f *terminal.Fields, p *wire.Pool) {
 	f.Add("Waiting", terminal.Count(p.Waiting))
 }
 
-func (g *group) poolShow() *cobra.Command {
+func (g *Group) poolShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show POOL",
 		Short:             "Show a pool",
@@ -61,7 +61,7 @@ func (g *group) poolShow() *cobra.Command {
 	}
 }
 
-func (g *group) poolSet() *cobra.Command {
+func (g *Group) poolSet() *cobra.Command {
 	var slots uint32
 	cmd := &cobra.Command{
 		Use:               "set POOL --slots N",
@@ -84,7 +84,7 @@ func (g *group) poolSet() *cobra.Command {
 	return cmd
 }
 
-func (g *group) poolRemove() *cobra.Command {
+func (g *Group) poolRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove POOL",
 		Short:             "Delete a pool",

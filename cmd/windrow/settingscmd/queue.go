@@ -15,8 +15,7 @@ import (
 )
 
 // QueueCommand returns the command "queue".
-func QueueCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) QueueCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "queue",
 		Short:   "Inspect, pause, limit and purge queues; manage pools and routes",
@@ -36,7 +35,7 @@ func QueueCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) queueList() *cobra.Command {
+func (g *Group) queueList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List queues with their numbers of tasks",
@@ -69,7 +68,7 @@ func queueFields(f *terminal.Fields, q *wire.Queue) {
 	f.Add("Rate limit", cli.RateText(q))
 }
 
-func (g *group) queueShow() *cobra.Command {
+func (g *Group) queueShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show QUEUE",
 		Short:             "Show a queue",
@@ -86,7 +85,7 @@ func (g *group) queueShow() *cobra.Command {
 	}
 }
 
-func (g *group) queueSet() *cobra.Command {
+func (g *Group) queueSet() *cobra.Command {
 	var limit, dead, kept string
 	cmd := &cobra.Command{
 		Use:               "set QUEUE",
@@ -130,7 +129,7 @@ func (g *group) queueSet() *cobra.Command {
 // queueVerb returns a command that applies one operation to a queue. It refuses an
 // unknown queue, whose name is probably misspelt, although the server would create it.
 // If create is not nil, users can ask for that.
-func (g *group) queueVerb(verb, about, done string, create *bool, do func(*windrow.QueueService, context.Context, string) (*wire.Queue, error)) *cobra.Command {
+func (g *Group) queueVerb(verb, about, done string, create *bool, do func(*windrow.QueueService, context.Context, string) (*wire.Queue, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " QUEUE",
 		Short:             about,
@@ -156,14 +155,14 @@ func (g *group) queueVerb(verb, about, done string, create *bool, do func(*windr
 	}
 }
 
-func (g *group) queuePause() *cobra.Command {
+func (g *Group) queuePause() *cobra.Command {
 	create := false
 	cmd := g.queueVerb("pause", "Pause a queue: running tasks continue, no new ones start", "paused", &create, (*windrow.QueueService).Pause)
 	cmd.Flags().BoolVar(&create, "create", false, "create the queue if it does not exist")
 	return cmd
 }
 
-func (g *group) queuePurge() *cobra.Command {
+func (g *Group) queuePurge() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:               "purge QUEUE",
@@ -192,7 +191,7 @@ func (g *group) queuePurge() *cobra.Command {
 }
 
 // confirm asks a question, and reports whether the answer is yes.
-func (g *group) confirm(ctx context.Context, question string) bool {
+func (g *Group) confirm(ctx context.Context, question string) bool {
 	fmt.Fprint(g.app.Err, terminal.Clean(question)+" [y/N] ")
 	answer := make(chan string, 1)
 	go func() { // a read cannot be interrupted
@@ -207,7 +206,7 @@ func (g *group) confirm(ctx context.Context, question string) bool {
 	}
 }
 
-func (g *group) queueDead() *cobra.Command {
+func (g *Group) queueDead() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "dead QUEUE",

@@ -16,7 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) routeCommand() *cobra.Command {
+func (g *Group) routeCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "route",
 		Short: "Set default options for tasks by name",
@@ -29,7 +29,7 @@ func (g *group) routeCommand() *cobra.Command {
 	return cmd
 }
 
-func (g *group) routeList() *cobra.Command {
+func (g *Group) routeList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the routes in their order",
@@ -45,7 +45,7 @@ func (g *group) routeList() *cobra.Command {
 	}
 }
 
-func (g *group) showRoutes(list *wire.Routes) error {
+func (g *Group) showRoutes(list *wire.Routes) error {
 	if g.app.JSON() {
 		return g.app.PrintJSON(list)
 	}
@@ -93,7 +93,7 @@ func (f *routeFlags) route(match string) (wire.Route, error) {
 	return wire.Route{Match: match, Call: options}, err
 }
 
-func (g *group) routeSet() *cobra.Command {
+func (g *Group) routeSet() *cobra.Command {
 	var f routeFlags
 	cmd := &cobra.Command{
 		Use:   "set PATTERN",
@@ -122,7 +122,7 @@ func (g *group) routeSet() *cobra.Command {
 	return cmd
 }
 
-func (g *group) routeRemove() *cobra.Command {
+func (g *Group) routeRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove PATTERN",
 		Short:   "Delete a route",

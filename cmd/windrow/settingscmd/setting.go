@@ -15,8 +15,11 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // settingService is the part of the client that variables, secrets and connections have in common.
 type settingService[T any] interface {
@@ -32,15 +35,15 @@ type settingCommands[T any] struct {
 	short         string // short help of the command get
 	service       func(*windrow.Client) settingService[T]
 	heads         []string
-	row           func(*group, T) []string
-	show          func(*group, *T) error
+	row           func(*Group, T) []string
+	show          func(*Group, *T) error
 }
 
 func (k *settingCommands[T]) names(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
 	return cli.Pick(k.service(c).List(ctx), func(t T) []string { return k.row(nil, t)[:1] })
 }
 
-func (k *settingCommands[T]) commands(g *group) []*cobra.Command {
+func (k *settingCommands[T]) commands(g *Group) []*cobra.Command {
 	return []*cobra.Command{{
 		Use:     "list",
 		Short:   "List " + k.kind + "s",
@@ -80,7 +83,7 @@ func (k *settingCommands[T]) commands(g *group) []*cobra.Command {
 // secretFrom reads a secret from a file, or from standard input if the name is
 // "-". It removes the final line break. Secrets must not be on the command
 // line, where other users can see them.
-func (g *group) secretFrom(flag, file string) (string, error) {
+func (g *Group) secretFrom(flag, file string) (string, error) {
 	raw, err := cli.ReadFile(file, g.app.In)
 	if err != nil {
 		return "", cli.Usagef("--%s: %v", flag, err)
@@ -90,8 +93,7 @@ func (g *group) secretFrom(flag, file string) (string, error) {
 }
 
 // SecretCommand returns the command "secret".
-func SecretCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) SecretCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "secret",
 		Short:   "Store secrets for connections and tasks",
@@ -101,10 +103,10 @@ func SecretCommand(app *cli.App) *cobra.Command {
 		kind: "secret", example: "github", short: "Show a secret without its value",
 		service: func(c *windrow.Client) settingService[wire.Secret] { return c.Secrets },
 		heads:   []string{"NAME", "?>VERSION", "UPDATED", "MODULES", "DESCRIPTION"},
-		row: func(g *group, s wire.Secret) []string {
+		row: func(g *Group, s wire.Secret) []string {
 			return g.settingRow(s.Name, s.Version, s.UpdatedAt, strings.Join(s.Modules, ","), s.Description)
 		},
-		show: func(g *group, s *wire.Secret) error {
+		show: func(g *Group, s *wire.Secret) error {
 			return g.app.Show(s, func(f *terminal.Fields) {
 				f.Add("Name", s.Name)
 				f.Add("Description", s.Description)
@@ -118,7 +120,7 @@ func SecretCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) secretPut(known cli.Names) *cobra.Command {
+func (g *Group) secretPut(known cli.Names) *cobra.Command {
 	var file, about string
 	var modules []string
 	cmd := &cobra.Command{

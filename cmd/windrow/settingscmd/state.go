@@ -16,8 +16,7 @@ import (
 )
 
 // StateCommand returns the command "state".
-func StateCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) StateCommand() *cobra.Command {
 	var task string
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "state",
@@ -31,7 +30,7 @@ keys belong to one task. Without it, all tasks of the namespace share them.`,
 	return cmd
 }
 
-func (g *group) stateList(task *string) *cobra.Command {
+func (g *Group) stateList(task *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list [PREFIX]",
 		Short:   "List state keys, without --task those of all tasks",
@@ -57,7 +56,7 @@ func (g *group) stateList(task *string) *cobra.Command {
 	}
 }
 
-func (g *group) stateGet(task *string) *cobra.Command {
+func (g *Group) stateGet(task *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "get KEY",
 		Short:   "Print the value of a state key",
@@ -73,7 +72,7 @@ func (g *group) stateGet(task *string) *cobra.Command {
 	}
 }
 
-func (g *group) statePut(task *string) *cobra.Command {
+func (g *Group) statePut(task *string) *cobra.Command {
 	var text bool
 	var ttl time.Duration
 	cmd := &cobra.Command{
@@ -100,7 +99,7 @@ value from a file, - from standard input.`,
 	return cmd
 }
 
-func (g *group) stateAdd(task *string) *cobra.Command {
+func (g *Group) stateAdd(task *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "add KEY NUMBER",
 		Short:   "Add a whole number to a state key",
@@ -123,7 +122,7 @@ func (g *group) stateAdd(task *string) *cobra.Command {
 	}
 }
 
-func (g *group) stateDelete(task *string) *cobra.Command {
+func (g *Group) stateDelete(task *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "delete KEY",
 		Short:   "Delete a state key",
@@ -139,7 +138,7 @@ func (g *group) stateDelete(task *string) *cobra.Command {
 }
 
 // printValue prints v with --output json, and otherwise only its value, for scripts.
-func (g *group) printValue(v any, value json.RawMessage) error {
+func (g *Group) printValue(v any, value json.RawMessage) error {
 	if g.app.JSON() {
 		return g.app.PrintJSON(v)
 	}
@@ -152,7 +151,7 @@ func (g *group) printValue(v any, value json.RawMessage) error {
 }
 
 // jsonOrText reads a value that is JSON or text, also from a file or standard input.
-func (g *group) jsonOrText(name, arg string, text bool) (json.RawMessage, error) {
+func (g *Group) jsonOrText(name, arg string, text bool) (json.RawMessage, error) {
 	raw, err := cli.FlagValue(name, arg, g.app.In)
 	if err != nil {
 		return nil, err

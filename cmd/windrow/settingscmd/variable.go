@@ -18,7 +18,7 @@ import (
 
 // settingRow returns the cells of a list entry. If a is nil, it only returns
 // the name.
-func (g *group) settingRow(name string, version uint32, at wire.Time, more ...string) []string {
+func (g *Group) settingRow(name string, version uint32, at wire.Time, more ...string) []string {
 	if g == nil {
 		return []string{name}
 	}
@@ -36,8 +36,7 @@ func plain(value json.RawMessage) string {
 }
 
 // VariableCommand returns the command "variable".
-func VariableCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) VariableCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "variable",
 		Short:   "Store values that workflows can read",
@@ -47,10 +46,10 @@ func VariableCommand(app *cli.App) *cobra.Command {
 		kind: "variable", example: "limits", short: "Print the value of a variable",
 		service: func(c *windrow.Client) settingService[wire.Variable] { return c.Variables },
 		heads:   []string{"KEY", "?>VERSION", "?UPDATED", "VALUE", "DESCRIPTION"},
-		row: func(g *group, v wire.Variable) []string {
+		row: func(g *Group, v wire.Variable) []string {
 			return g.settingRow(v.Key, v.Version, v.UpdatedAt, terminal.Short(string(v.Value), cli.MaxValueText), v.Description)
 		},
-		show: func(g *group, v *wire.Variable) error {
+		show: func(g *Group, v *wire.Variable) error {
 			return g.printValue(v, v.Value)
 		},
 	}
@@ -60,7 +59,7 @@ func VariableCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) variablePut(known cli.Names) *cobra.Command {
+func (g *Group) variablePut(known cli.Names) *cobra.Command {
 	var text bool
 	var about string
 	cmd := &cobra.Command{
@@ -101,7 +100,7 @@ type described struct {
 	Description string          `json:"description"`
 }
 
-func (g *group) variableExport() *cobra.Command {
+func (g *Group) variableExport() *cobra.Command {
 	return &cobra.Command{
 		Use:     "export [FILE]",
 		Short:   "Write all variables to a file, in Airflow's format",
@@ -124,7 +123,7 @@ func (g *group) variableExport() *cobra.Command {
 }
 
 // writeExport writes an export to the file in args, or to the output.
-func (g *group) writeExport(all map[string]any, what string, args []string) error {
+func (g *Group) writeExport(all map[string]any, what string, args []string) error {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -164,7 +163,7 @@ func asDescribed(raw json.RawMessage) (described, bool) {
 	return d, json.Unmarshal(raw, &d) == nil
 }
 
-func (g *group) variableImport() *cobra.Command {
+func (g *Group) variableImport() *cobra.Command {
 	var existing string
 	cmd := &cobra.Command{
 		Use:   "import FILE",
@@ -194,7 +193,7 @@ func (g *group) variableImport() *cobra.Command {
 	return cmd
 }
 
-func (g *group) importVariables(cmd *cobra.Command, all map[string]json.RawMessage, existing string) error {
+func (g *Group) importVariables(cmd *cobra.Command, all map[string]json.RawMessage, existing string) error {
 	c, err := g.app.Connect()
 	if err != nil {
 		return err

@@ -19,8 +19,7 @@ import (
 )
 
 // WebhookCommand returns the command "webhook".
-func WebhookCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) WebhookCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "webhook",
 		Short: "Send events to a URL or by e-mail",
@@ -46,7 +45,7 @@ func webhookState(w *wire.Webhook) string {
 	return "on"
 }
 
-func (g *group) webhookList() *cobra.Command {
+func (g *Group) webhookList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List webhooks with their pending events",
@@ -61,7 +60,7 @@ func (g *group) webhookList() *cobra.Command {
 	}
 }
 
-func (g *group) webhookFields(f *terminal.Fields, w *wire.Webhook) {
+func (g *Group) webhookFields(f *terminal.Fields, w *wire.Webhook) {
 	f.Add("Name", w.Name)
 	f.Add("State", webhookState(w))
 	f.Add("Disabled", w.Disabled)
@@ -86,7 +85,7 @@ func (g *group) webhookFields(f *terminal.Fields, w *wire.Webhook) {
 	f.Add("Updated", g.app.Ago(w.UpdatedAt.Time))
 }
 
-func (g *group) webhookShow() *cobra.Command {
+func (g *Group) webhookShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show WEBHOOK",
 		Short:             "Show a webhook, without its secret",
@@ -103,7 +102,7 @@ func (g *group) webhookShow() *cobra.Command {
 	}
 }
 
-func (g *group) webhookTest() *cobra.Command {
+func (g *Group) webhookTest() *cobra.Command {
 	return &cobra.Command{
 		Use:               "test WEBHOOK",
 		Short:             "Send a test event (type webhook.test), after all pending events",
@@ -120,7 +119,7 @@ func (g *group) webhookTest() *cobra.Command {
 	}
 }
 
-func (g *group) webhookDeliveries() *cobra.Command {
+func (g *Group) webhookDeliveries() *cobra.Command {
 	return &cobra.Command{
 		Use:               "deliveries WEBHOOK",
 		Short:             "List the newest delivery attempts",
@@ -136,7 +135,7 @@ func (g *group) webhookDeliveries() *cobra.Command {
 	}
 }
 
-func (g *group) webhookRemove() *cobra.Command {
+func (g *Group) webhookRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove WEBHOOK",
 		Short:             "Delete a webhook and its pending events",
@@ -222,7 +221,7 @@ func (w *webhookFlags) settings(url string) (wire.WebhookSettings, error) {
 	return s, p.Err
 }
 
-func (g *group) webhookPut() *cobra.Command {
+func (g *Group) webhookPut() *cobra.Command {
 	flags := &webhookFlags{}
 	cmd := &cobra.Command{
 		Use:   "put WEBHOOK URL",
@@ -254,7 +253,7 @@ secret and the headers stay unchanged. All other settings are replaced by the fl
 }
 
 // noteLostSettings warns if a setting of a webhook has changed because its flag was not repeated.
-func (g *group) noteLostSettings(cmd *cobra.Command, old, now *wire.Webhook) {
+func (g *Group) noteLostSettings(cmd *cobra.Command, old, now *wire.Webhook) {
 	values := func(w *wire.Webhook) map[string]any {
 		return map[string]any{"events": strings.Join(w.Events, ","), "tasks": w.Tasks, "queues": strings.Join(w.Queues, ","), "timeout": w.Timeout,
 			"label": strings.ReplaceAll(cli.LabelsText(w.Labels), ", ", ","), "max-age": w.MaxAge, "max-attempts": w.MaxAttempts, "concurrency": w.Concurrency}

@@ -15,8 +15,7 @@ import (
 )
 
 // EventsCommand returns the command "events".
-func EventsCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) EventsCommand() *cobra.Command {
 	var filter windrow.EventFilter
 	var limit int
 	cmd := &cobra.Command{
@@ -64,7 +63,7 @@ that earlier events are missing: nodes keep events for one day, up to 256 MiB.`,
 	return cmd
 }
 
-func (g *group) followEvents(cmd *cobra.Command, c *windrow.Client, filter windrow.EventFilter, limit int) error {
+func (g *Group) followEvents(cmd *cobra.Command, c *windrow.Client, filter windrow.EventFilter, limit int) error {
 	shown, lost := 0, false
 	for e, err := range c.Events(cmd.Context(), filter) {
 		var cut *windrow.InterruptedError
@@ -89,7 +88,7 @@ func (g *group) followEvents(cmd *cobra.Command, c *windrow.Client, filter windr
 	return nil
 }
 
-func (g *group) printEvent(e *wire.Event) error {
+func (g *Group) printEvent(e *wire.Event) error {
 	if g.app.JSON() {
 		var v any = e
 		if e.Type == wire.EventReset {

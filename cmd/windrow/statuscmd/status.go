@@ -16,12 +16,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // StatusCommand returns the command "status".
-func StatusCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) StatusCommand() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
 		Use:   "status",
@@ -74,7 +76,7 @@ func health(o *wire.Overview) error {
 	return cli.FailCheck(errors.New("the cluster has " + terminal.Counted(n, "problem")))
 }
 
-func (g *group) showOverview(o *wire.Overview) error {
+func (g *Group) showOverview(o *wire.Overview) error {
 	failures := taskcmd.NewFailureTable()
 	for _, failure := range o.Failures {
 		failures.Row(taskcmd.FailureRow(g.app, failure)...)
@@ -104,7 +106,7 @@ func (g *group) showOverview(o *wire.Overview) error {
 }
 
 // tableText returns a table with notes below it, or "" if it has no rows.
-func (g *group) tableText(t *terminal.Table, notes ...string) string {
+func (g *Group) tableText(t *terminal.Table, notes ...string) string {
 	if len(t.Rows) == 0 {
 		return ""
 	}
@@ -117,7 +119,7 @@ func (g *group) tableText(t *terminal.Table, notes ...string) string {
 }
 
 // headline answers in a few lines whether anything is wrong.
-func (g *group) headline(b *strings.Builder, o *wire.Overview) {
+func (g *Group) headline(b *strings.Builder, o *wire.Overview) {
 	word, look := "Healthy", terminal.Green
 	if len(o.Problems) > 0 {
 		word, look = "Healthy, with warnings", terminal.Yellow
@@ -157,7 +159,7 @@ func failureNotes(o *wire.Overview) []string {
 	return notes
 }
 
-func (g *group) approvalTable(list []wire.OpenApproval) *terminal.Table {
+func (g *Group) approvalTable(list []wire.OpenApproval) *terminal.Table {
 	t := terminal.NewTable("WORKFLOW", "STEP", "?DATE", "SINCE", "?EXPIRES", "ID", "SUBJECT")
 	for _, x := range list {
 		t.Row(x.Workflow, x.Node, cli.LogicalDate(x.LogicalDate, x.Timezone), g.app.Ago(x.Since.Time), g.app.Ago(x.ExpiresAt.Time), g.app.ID(x.RunID), x.Subject)
@@ -165,7 +167,7 @@ func (g *group) approvalTable(list []wire.OpenApproval) *terminal.Table {
 	return t
 }
 
-func (g *group) nextTable(list []wire.NextStart) *terminal.Table {
+func (g *Group) nextTable(list []wire.NextStart) *terminal.Table {
 	t := terminal.NewTable("WHEN", "SCHEDULE", "RUNS")
 	for _, x := range list {
 		runs := x.Workflow

@@ -18,8 +18,7 @@ import (
 )
 
 // TopCommand returns the command "top".
-func TopCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) TopCommand() *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "top",
@@ -68,7 +67,7 @@ const (
 	shownFailures = 5
 )
 
-func (g *group) readLoad(ctx context.Context, c *windrow.Client) (*load, error) {
+func (g *Group) readLoad(ctx context.Context, c *windrow.Client) (*load, error) {
 	l := &load{}
 	var err error
 	l.Stats, err = c.Stats(ctx, windrow.StatsQuery{Since: g.app.Now().Add(-loadTime), Step: time.Minute, By: "queue"})
@@ -96,7 +95,7 @@ const (
 )
 
 // watchLoad shows the load until the user ends it.
-func (g *group) watchLoad(ctx context.Context, c *windrow.Client, l *load, every time.Duration) error {
+func (g *Group) watchLoad(ctx context.Context, c *windrow.Client, l *load, every time.Duration) error {
 	keys := terminal.OpenKeyboard()
 	defer keys.Close()
 	fmt.Fprint(g.app.Out, openPage)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
@@ -42,11 +44,11 @@ func TestTop(t *testing.T) {
 		"GET /v1/workers":                     clitest.List(l.Workers...),
 		"GET /v1/tasks?limit=5&state=failure": clitest.List(l.Failures...),
 	}.Serve(t)
-	if o := clitest.InvokeCommand(t, terminal.Screen{}, TopCommand, "top").Want(t, cli.ExitOK); o.Stdout != l.picture(terminal.Screen{}) {
+	if o := clitest.InvokeCommand(t, terminal.Screen{}, newTopCommand, "top").Want(t, cli.ExitOK); o.Stdout != l.picture(terminal.Screen{}) {
 		t.Errorf("got\n%s", o.Stdout)
 	}
 	var got load
-	if err := json.Unmarshal([]byte(clitest.InvokeCommand(t, terminal.Screen{}, TopCommand, "top", "-o", "json").Want(t, cli.ExitOK).Stdout), &got); err != nil || len(got.Queues) != 3 {
+	if err := json.Unmarshal([]byte(clitest.InvokeCommand(t, terminal.Screen{}, newTopCommand, "top", "-o", "json").Want(t, cli.ExitOK).Stdout), &got); err != nil || len(got.Queues) != 3 {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -62,3 +64,5 @@ func TestLoad_fitsALowTerminal(t *testing.T) {
 		t.Errorf("%d lines on a terminal with 24:\n%s", lines, text)
 	}
 }
+
+func newTopCommand(app *cli.App) *cobra.Command { return New(app).TopCommand() }

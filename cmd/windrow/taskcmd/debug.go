@@ -42,7 +42,7 @@ type debugJob struct {
 	Connections []wire.Connection `json:"connections,omitempty"` // their secrets are masked
 }
 
-func (g *group) taskDebug() *cobra.Command {
+func (g *Group) taskDebug() *cobra.Command {
 	var python string
 	cmd := &cobra.Command{
 		Use:   "debug ID [PATH]",
@@ -71,7 +71,7 @@ and WINDROW_SECRET_NAME the value of a secret.`,
 	return cmd
 }
 
-func (g *group) newDebugJob(ctx context.Context, c *windrow.Client, id, path string) (*debugJob, error) {
+func (g *Group) newDebugJob(ctx context.Context, c *windrow.Client, id, path string) (*debugJob, error) {
 	t, err := c.Tasks.Get(ctx, id)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func usualPython() string {
 }
 
 // run starts Python with the terminal of this program.
-func (job *debugJob) run(ctx context.Context, g *group, python []string) (err error) {
+func (job *debugJob) run(ctx context.Context, g *Group, python []string) (err error) {
 	if len(python) == 0 {
 		python = []string{usualPython()}
 	}
@@ -149,7 +149,7 @@ func (job *debugJob) run(ctx context.Context, g *group, python []string) (err er
 	return nil
 }
 
-func (g *group) taskStack() *cobra.Command {
+func (g *Group) taskStack() *cobra.Command {
 	return &cobra.Command{
 		Use:               "stack ID",
 		Short:             "Show the line and variables of a waiting function",
@@ -176,7 +176,7 @@ func (g *group) taskStack() *cobra.Command {
 	}
 }
 
-func (g *group) taskReplay() *cobra.Command {
+func (g *Group) taskReplay() *cobra.Command {
 	return &cobra.Command{
 		Use:   "replay ID",
 		Short: "Repeat a failed attempt here, from its record",

@@ -40,7 +40,7 @@ const groupErrors = "error"
 var ungrouped = []string{"state", "queue", "worker", "label", "until", "search", "version"}
 
 // listCauses lists failed tasks by cause, for task list --group-by error.
-func (g *group) listCauses(cmd *cobra.Command, filter *windrow.TaskFilter, limit int) error {
+func (g *Group) listCauses(cmd *cobra.Command, filter *windrow.TaskFilter, limit int) error {
 	for _, name := range ungrouped {
 		if cmd.Flags().Changed(name) {
 			return cli.Usagef("--%s and --group-by cannot be used together: use --task and --since", name)

@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) taskRetry() *cobra.Command {
+func (g *Group) taskRetry() *cobra.Command {
 	var which wire.RetryMany
 	var since, until string
 	cmd := &cobra.Command{
@@ -113,7 +113,7 @@ func stepsOf(w *wire.Workflow) string {
 }
 
 // retryMany retries all tasks that match, with as many requests as needed.
-func (g *group) retryMany(ctx context.Context, c *windrow.Client, which wire.RetryMany) error {
+func (g *Group) retryMany(ctx context.Context, c *windrow.Client, which wire.RetryMany) error {
 	sum := &wire.RetriedMany{IDs: []string{}, NewIDs: []string{}, Runs: []string{}}
 	for {
 		part, err := c.Tasks.RetryMany(ctx, which)
@@ -174,7 +174,7 @@ func atLeast(r *wire.RetriedMany) string {
 	return terminal.Counted(len(r.IDs), "task")
 }
 
-func (g *group) taskDismiss() *cobra.Command {
+func (g *Group) taskDismiss() *cobra.Command {
 	var which wire.Dismiss
 	cmd := &cobra.Command{
 		Use:               "dismiss (ID… | --cause CAUSE)",

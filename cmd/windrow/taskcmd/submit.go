@@ -19,7 +19,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) taskRun() *cobra.Command {
+func (g *Group) taskRun() *cobra.Command {
 	var flags callargs.Flags
 	var logs, raw bool
 	var local localrun.Attempt
@@ -83,7 +83,7 @@ func addAwaitFlags(cmd *cobra.Command, logs, raw *bool) {
 	cmd.Flags().BoolVarP(raw, "raw-output", "r", false, "print a string result without quotes")
 }
 
-func (g *group) taskWait() *cobra.Command {
+func (g *Group) taskWait() *cobra.Command {
 	var logs, raw bool
 	cmd := &cobra.Command{
 		Use:               "wait ID",
@@ -124,7 +124,7 @@ func Await(ctx context.Context, a *cli.App, c *windrow.Client, id string, logs, 
 	return failed
 }
 
-func (g *group) taskSubmit() *cobra.Command {
+func (g *Group) taskSubmit() *cobra.Command {
 	var flags callargs.Flags
 	var batch string
 	cmd := &cobra.Command{
@@ -168,7 +168,7 @@ none. Larger files are sent in batches of 10,000.`,
 	return cmd
 }
 
-func (g *group) submitBatch(cmd *cobra.Command, file, key string) error {
+func (g *Group) submitBatch(cmd *cobra.Command, file, key string) error {
 	var wrong error
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed && f.Name != "batch" && f.Name != "idempotency-key" && wrong == nil {

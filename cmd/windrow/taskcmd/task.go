@@ -17,12 +17,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // TaskCommand returns the command "task".
-func TaskCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) TaskCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "task",
 		Short:   "Submit, run and inspect tasks",
@@ -33,7 +35,7 @@ func TaskCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) taskGet() *cobra.Command {
+func (g *Group) taskGet() *cobra.Command {
 	var wait string
 	cmd := &cobra.Command{
 		Use:               "get ID",
@@ -64,7 +66,7 @@ func (g *group) taskGet() *cobra.Command {
 	return cmd
 }
 
-func (g *group) taskFields(f *terminal.Fields, t *wire.Task) {
+func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 	f.Add("ID", t.ID)
 	name := t.Task
 	if t.Version != 0 { // built-in steps have none
@@ -153,7 +155,7 @@ func usage(u *wire.Usage) string {
 	return fmt.Sprintf("%s CPU, %s additional memory", terminal.Span(time.Duration(u.CPUMS*float64(time.Millisecond))), terminal.Size(u.MemoryBytes))
 }
 
-func (g *group) attempts(task *wire.Task) string {
+func (g *Group) attempts(task *wire.Task) string {
 	const recent = 5 // of the attempts before these, only failures are listed
 	var lines []string
 	for i, t := range task.Attempts {
@@ -171,7 +173,7 @@ func (g *group) attempts(task *wire.Task) string {
 	return strings.Join(lines, "\n")
 }
 
-func (g *group) taskLogs() *cobra.Command {
+func (g *Group) taskLogs() *cobra.Command {
 	var options windrow.LogOptions
 	cmd := &cobra.Command{
 		Use:               "logs ID",
@@ -197,7 +199,7 @@ func (g *group) taskLogs() *cobra.Command {
 	return cmd
 }
 
-func (g *group) taskRevoke() *cobra.Command {
+func (g *Group) taskRevoke() *cobra.Command {
 	var terminate bool
 	var which wire.RevokeMany
 	cmd := &cobra.Command{
@@ -248,7 +250,7 @@ func (g *group) taskRevoke() *cobra.Command {
 	return cmd
 }
 
-func (g *group) taskListCommand() *cobra.Command {
+func (g *Group) taskListCommand() *cobra.Command {
 	var filter windrow.TaskFilter
 	var since, until string
 	var limit int
@@ -322,7 +324,7 @@ logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
 	return cmd
 }
 
-func (g *group) taskRow(t wire.Task) []string {
+func (g *Group) taskRow(t wire.Task) []string {
 	state := terminal.StateName(t.State)
 	if t.Dead {
 		state += " (dead)"
@@ -332,7 +334,7 @@ func (g *group) taskRow(t wire.Task) []string {
 		g.app.Ago(t.CreatedAt.Time), took(&t), code, g.app.ID(t.ID), g.app.Reason(&t)}
 }
 
-func (g *group) taskSignal() *cobra.Command {
+func (g *Group) taskSignal() *cobra.Command {
 	return &cobra.Command{
 		Use:               "signal ID NAME [JSON]",
 		Short:             "Send a signal to a task",
@@ -357,7 +359,7 @@ func (g *group) taskSignal() *cobra.Command {
 	}
 }
 
-func (g *group) taskRestart() *cobra.Command {
+func (g *Group) taskRestart() *cobra.Command {
 	return &cobra.Command{
 		Use:               "restart ID",
 		Short:             "Start a waiting task again, with the newest code",
@@ -374,7 +376,7 @@ func (g *group) taskRestart() *cobra.Command {
 	}
 }
 
-func (g *group) taskDelete() *cobra.Command {
+func (g *Group) taskDelete() *cobra.Command {
 	var which wire.DeleteTasks
 	var until string
 	cmd := &cobra.Command{

@@ -18,7 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *group) workflowApply() *cobra.Command {
+func (g *Group) workflowApply() *cobra.Command {
 	var name string
 	var dry bool
 	cmd := &cobra.Command{
@@ -43,7 +43,7 @@ same files after each change.`,
 }
 
 // applyWorkflows creates or updates the workflow in each file and reports it.
-func (g *group) applyWorkflows(ctx context.Context, files []string, name string, dry bool) error {
+func (g *Group) applyWorkflows(ctx context.Context, files []string, name string, dry bool) error {
 	c, err := g.app.Connect()
 	if err != nil {
 		return err
@@ -86,7 +86,7 @@ func indented(text json.RawMessage) string {
 	return b.String()
 }
 
-func (g *group) workflowRun() *cobra.Command {
+func (g *Group) workflowRun() *cobra.Command {
 	var given []string
 	var params, date, note, copied string
 	var version int

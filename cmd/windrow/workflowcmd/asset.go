@@ -16,8 +16,7 @@ import (
 )
 
 // AssetCommand returns the command "asset".
-func AssetCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) AssetCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "asset",
 		Short:   "Report and show changes of assets, such as tables and files",
@@ -31,7 +30,7 @@ func assetNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, error]
 	return cli.Pick(c.Assets.List(ctx), func(x wire.Asset) []string { return []string{x.Name} })
 }
 
-func (g *group) assetEmit() *cobra.Command {
+func (g *Group) assetEmit() *cobra.Command {
 	return &cobra.Command{
 		Use:   "emit ASSET [JSON]",
 		Short: "Report that an asset has changed",
@@ -58,7 +57,7 @@ wait for it start their runs.`,
 	}
 }
 
-func (g *group) assetList() *cobra.Command {
+func (g *Group) assetList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List assets with their last change",
@@ -73,7 +72,7 @@ func (g *group) assetList() *cobra.Command {
 	}
 }
 
-func (g *group) assetShow() *cobra.Command {
+func (g *Group) assetShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show ASSET",
 		Short:             "Show an asset with its newest events, its producers and everything that waits for it",
@@ -102,7 +101,7 @@ func (g *group) assetShow() *cobra.Command {
 	}
 }
 
-func (g *group) assetDescribe() *cobra.Command {
+func (g *Group) assetDescribe() *cobra.Command {
 	return &cobra.Command{
 		Use:               "describe ASSET TEXT",
 		Short:             "Set the description of an asset",
@@ -119,7 +118,7 @@ func (g *group) assetDescribe() *cobra.Command {
 	}
 }
 
-func (g *group) assetRemove() *cobra.Command {
+func (g *Group) assetRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove ASSET",
 		Short:             "Delete an asset and its events",

@@ -17,8 +17,7 @@ import (
 )
 
 // BackfillCommand returns the command "backfill".
-func BackfillCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) BackfillCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "backfill",
 		Short: "Show, pause and cancel backfills",
@@ -35,7 +34,7 @@ func BackfillCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) workflowBackfill() *cobra.Command {
+func (g *Group) workflowBackfill() *cobra.Command {
 	var b wire.BackfillStart
 	var from, to, params string
 	var given []string
@@ -100,7 +99,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 }
 
 // startBackfill starts a backfill, and says how many ticks it will skip. Only a dry run knows this in advance.
-func (g *group) startBackfill(ctx context.Context, c *windrow.Client, name string, b wire.BackfillStart) (*wire.Backfill, error) {
+func (g *Group) startBackfill(ctx context.Context, c *windrow.Client, name string, b wire.BackfillStart) (*wire.Backfill, error) {
 	dry := b
 	dry.DryRun = true
 	plan, err := c.Backfills.Start(ctx, name, dry)
@@ -142,7 +141,7 @@ func zoneOf(ctx context.Context, c *windrow.Client, schedule string) *time.Locat
 	return cmp.Or(zone, time.UTC)
 }
 
-func (g *group) backfillFields(f *terminal.Fields, b *wire.Backfill, zone *time.Location) {
+func (g *Group) backfillFields(f *terminal.Fields, b *wire.Backfill, zone *time.Location) {
 	const layout = "2006-01-02 15:04:05 MST"
 	f.Add("ID", b.ID)
 	f.Add("Workflow", b.Workflow)
@@ -167,7 +166,7 @@ func (g *group) backfillFields(f *terminal.Fields, b *wire.Backfill, zone *time.
 	f.Add("Would run", strings.Join(dates, "\n"))
 }
 
-func (g *group) backfillList() *cobra.Command {
+func (g *Group) backfillList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List backfills, newest first",
@@ -182,7 +181,7 @@ func (g *group) backfillList() *cobra.Command {
 	}
 }
 
-func (g *group) backfillShow() *cobra.Command {
+func (g *Group) backfillShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show BACKFILL",
 		Short:             "Show a backfill with the number of runs in each state",
@@ -204,7 +203,7 @@ func (g *group) backfillShow() *cobra.Command {
 }
 
 // backfillVerb returns a command that applies one operation to a backfill.
-func (g *group) backfillVerb(verb, about, done string, do func(*windrow.BackfillService, context.Context, string) (*wire.Backfill, error)) *cobra.Command {
+func (g *Group) backfillVerb(verb, about, done string, do func(*windrow.BackfillService, context.Context, string) (*wire.Backfill, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " BACKFILL",
 		Short:             about,

@@ -22,8 +22,7 @@ import (
 )
 
 // ScheduleCommand returns the command "schedule".
-func ScheduleCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) ScheduleCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "schedule",
 		Short: "Run tasks, canvases and workflows on a schedule",
@@ -48,7 +47,7 @@ func scheduleNames(ctx context.Context, c *windrow.Client) iter.Seq2[string, err
 	return cli.Pick(c.Schedules.List(ctx), func(s wire.Schedule) []string { return []string{s.Name} })
 }
 
-func (g *group) scheduleList() *cobra.Command {
+func (g *Group) scheduleList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List schedules with their next ticks",
@@ -65,7 +64,7 @@ func (g *group) scheduleList() *cobra.Command {
 	}
 }
 
-func (g *group) nextFire(s *wire.Schedule) string {
+func (g *Group) nextFire(s *wire.Schedule) string {
 	if len(s.NextFires) == 0 {
 		return ""
 	}
@@ -138,7 +137,7 @@ func summary(s *wire.Schedule) (when, what string) {
 	return when, what
 }
 
-func (g *group) scheduleFields(f *terminal.Fields, s *wire.Schedule) {
+func (g *Group) scheduleFields(f *terminal.Fields, s *wire.Schedule) {
 	when, what := summary(s)
 	f.Add("Name", s.Name)
 	f.Add("State", scheduleState(s))
@@ -163,7 +162,7 @@ func (g *group) scheduleFields(f *terminal.Fields, s *wire.Schedule) {
 	f.Add("Definition", string(s.Definition))
 }
 
-func (g *group) scheduleShow() *cobra.Command {
+func (g *Group) scheduleShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show SCHEDULE",
 		Short:             "Show a schedule with its next ticks",
@@ -181,7 +180,7 @@ func (g *group) scheduleShow() *cobra.Command {
 }
 
 // scheduleVerb returns a command that applies one operation to a schedule.
-func (g *group) scheduleVerb(verb, about, done string, do func(*windrow.ScheduleService, context.Context, string) (*wire.Schedule, error)) *cobra.Command {
+func (g *Group) scheduleVerb(verb, about, done string, do func(*windrow.ScheduleService, context.Context, string) (*wire.Schedule, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " SCHEDULE",
 		Short:             about,
@@ -198,14 +197,14 @@ func (g *group) scheduleVerb(verb, about, done string, do func(*windrow.Schedule
 	}
 }
 
-func (g *group) dueNext(s *wire.Schedule) string {
+func (g *Group) dueNext(s *wire.Schedule) string {
 	if next := g.nextFire(s); next != "" {
 		return ", due " + next
 	}
 	return ""
 }
 
-func (g *group) scheduleTrigger() *cobra.Command {
+func (g *Group) scheduleTrigger() *cobra.Command {
 	var wait, raw bool
 	cmd := &cobra.Command{
 		Use:   "trigger SCHEDULE",
@@ -231,7 +230,7 @@ This fails if the schedule's overlap is skip or buffer and a run is still runnin
 	return cmd
 }
 
-func (g *group) scheduleRemove() *cobra.Command {
+func (g *Group) scheduleRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove SCHEDULE",
 		Short:             "Delete a schedule; its running runs continue",
@@ -308,7 +307,7 @@ func (w *whenFlags) definition() (wire.ScheduleDefinition, error) {
 	return d, p.Err
 }
 
-func (g *group) schedulePut() *cobra.Command {
+func (g *Group) schedulePut() *cobra.Command {
 	var when whenFlags
 	var flags callargs.Flags
 	cmd := &cobra.Command{
@@ -359,7 +358,7 @@ type namedSchedule struct {
 }
 
 // putSchedules creates or updates schedules one by one and reports each.
-func (g *group) putSchedules(ctx context.Context, list []namedSchedule, dry bool) error {
+func (g *Group) putSchedules(ctx context.Context, list []namedSchedule, dry bool) error {
 	c, err := g.app.Connect()
 	if err != nil {
 		return err
@@ -402,7 +401,7 @@ func never(s *wire.Schedule, d *wire.ScheduleDefinition) string {
 	return ", but never runs: all its times are in the past"
 }
 
-func (g *group) scheduleApply() *cobra.Command {
+func (g *Group) scheduleApply() *cobra.Command {
 	var dry bool
 	cmd := &cobra.Command{
 		Use:   "apply FILE…",

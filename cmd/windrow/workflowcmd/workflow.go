@@ -15,12 +15,14 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// group builds and runs the commands of this package.
-type group struct{ app *cli.App }
+// Group builds and runs the commands of this package.
+type Group struct{ app *cli.App }
+
+// New returns the commands for one invocation of the program.
+func New(app *cli.App) *Group { return &Group{app: app} }
 
 // WorkflowCommand returns the command "workflow".
-func WorkflowCommand(app *cli.App) *cobra.Command {
-	g := &group{app: app}
+func (g *Group) WorkflowCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "workflow",
 		Short: "Create workflows, start their runs and compare their versions",
@@ -42,7 +44,7 @@ func WorkflowCommand(app *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (g *group) workflowList() *cobra.Command {
+func (g *Group) workflowList() *cobra.Command {
 	var tags []string
 	cmd := &cobra.Command{
 		Use:     "list",
@@ -61,7 +63,7 @@ func (g *group) workflowList() *cobra.Command {
 	return cmd
 }
 
-func (g *group) nextRun(w *wire.Workflow) string {
+func (g *Group) nextRun(w *wire.Workflow) string {
 	if len(w.NextFires) == 0 {
 		return ""
 	}
@@ -75,7 +77,7 @@ func workflowState(w *wire.Workflow) string {
 	return "on"
 }
 
-func (g *group) workflowShow() *cobra.Command {
+func (g *Group) workflowShow() *cobra.Command {
 	var version int
 	cmd := &cobra.Command{
 		Use:               "show WORKFLOW",
@@ -106,7 +108,7 @@ func (g *group) workflowShow() *cobra.Command {
 	return cmd
 }
 
-func (g *group) workflowDiff() *cobra.Command {
+func (g *Group) workflowDiff() *cobra.Command {
 	var from, to int
 	cmd := &cobra.Command{
 		Use:               "diff WORKFLOW",
@@ -140,7 +142,7 @@ func (g *group) workflowDiff() *cobra.Command {
 	return cmd
 }
 
-func (g *group) workflowVerb(verb, about, done string, do func(*windrow.WorkflowService, context.Context, string) (*wire.Workflow, error)) *cobra.Command {
+func (g *Group) workflowVerb(verb, about, done string, do func(*windrow.WorkflowService, context.Context, string) (*wire.Workflow, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:               verb + " WORKFLOW",
 		Short:             about,
@@ -157,7 +159,7 @@ func (g *group) workflowVerb(verb, about, done string, do func(*windrow.Workflow
 	}
 }
 
-func (g *group) workflowRemove() *cobra.Command {
+func (g *Group) workflowRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove WORKFLOW",
 		Short:             "Delete a workflow and its schedule; finished runs stay",
