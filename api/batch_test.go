@@ -56,7 +56,7 @@ func TestLargeBatch(t *testing.T) {
 	}
 	for _, c := range b.spy.proposed() {
 		if s, ok := c.(*command.Stage); ok {
-			if n := len(command.Encode(0, s)); n > command.MaxCommand+4096 || len(s.Calls.List) > command.MaxSubmit || len(s.Calls.Specs) > 30 {
+			if n := len(command.Encode(s)); n > command.MaxCommand+4096 || len(s.Calls.List) > command.MaxSubmit || len(s.Calls.Specs) > 30 {
 				t.Fatalf("a part has %d calls, %d specs, %d bytes", len(s.Calls.List), len(s.Calls.Specs), n)
 			}
 		}
@@ -80,7 +80,7 @@ func TestBatchOfLargeCalls(t *testing.T) {
 	for _, c := range b.spy.proposed() {
 		if s, ok := c.(*command.Stage); ok {
 			stages++
-			if n := len(command.Encode(0, s)); n > command.MaxCommand+4096 {
+			if n := len(command.Encode(s)); n > command.MaxCommand+4096 {
 				t.Errorf("a part has %d bytes", n)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/valyala/fasthttp"
+
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -29,12 +30,12 @@ type direct struct {
 
 // accept accepts all commands that can be encoded and decoded.
 func (d *direct) accept(c command.Command) error {
-	b := command.Encode(0, c)
+	b := command.Encode(c)
 	again, err := command.Decode(bytes.Clone(b))
 	if err != nil {
 		d.t.Fatalf("%T does not survive its encoding: %v", c, err)
 	}
-	if !bytes.Equal(command.Encode(0, again), b) {
+	if !bytes.Equal(command.Encode(again), b) {
 		d.t.Fatalf("%T changes in its encoding", c)
 	}
 	return nil

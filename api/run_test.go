@@ -205,7 +205,7 @@ func TestLargeCanvas(t *testing.T) {
 		for _, x := range s.Runs[0].Part.Items {
 			items += len(x.Values)
 		}
-		if n := len(command.Encode(0, s)); n > command.MaxCommand+8192 || items > 2000 || s.Runs[0].ID != id || (s.Runs[0].Kind == "") != (s.Part > 0) {
+		if n := len(command.Encode(s)); n > command.MaxCommand+8192 || items > 2000 || s.Runs[0].ID != id || (s.Runs[0].Kind == "") != (s.Part > 0) {
 			t.Fatalf("part %d has %d bytes and %d nodes and items: %q", s.Part, n, items, s.Runs[0].Kind)
 		}
 	}
@@ -285,7 +285,7 @@ func TestLargeBatchOfLinkedCalls(t *testing.T) {
 	for _, c := range b.spy.proposed() {
 		if s, ok := c.(*command.Stage); ok {
 			parts++
-			if n := len(command.Encode(0, s)); n > command.MaxCommand+64<<10 || len(s.Calls.List)+len(s.Runs) > command.MaxSubmit {
+			if n := len(command.Encode(s)); n > command.MaxCommand+64<<10 || len(s.Calls.List)+len(s.Runs) > command.MaxSubmit {
 				t.Fatalf("part %d has %d bytes, %d tasks and %d runs", s.Part, n, len(s.Calls.List), len(s.Runs))
 			}
 		}

@@ -249,7 +249,7 @@ func TestViewIsWire(t *testing.T) {
 	id := b.submit(`{"task":"etl.load","args":[1],"labels":{"a":"<b>"},"headers":{"x":1},"pool":"p","unique_key":"ü\"","fairness_key":"f","concurrency_key":"c"}`)
 	d = b.stored(id)
 	e := &queue.Error{Type: "exit_code", Message: "line 1\nline \"2\" \x01", ExitCode: 3, Trace: "main.go:1"}
-	d.View = queue.View{ID: id, Spec: d.Spec, State: queue.Failure, Dead: true, ReplayOf: id, ReplayedAs: id, Attempt: 2, Delivery: 3, CreatedAt: 1, ReadyAt: 2,
+	d.View = queue.View{ID: id, Spec: d.Spec, State: queue.Failure, Dead: true, RetryOf: id, RetriedAs: id, Attempt: 2, Delivery: 3, CreatedAt: 1, ReadyAt: 2,
 		ExpiresAt: 3, StartedAt: 4, FinishedAt: 5, RemovedAt: 6, Worker: "w1", FairnessKey: "f", UniqueKey: "ü\"", ConcurrencyKey: "c", ConcurrencyLimit: 4,
 		Error: e, Usage: queue.Usage{WallNanos: 1_234_567, CPUNanos: 5, MemoryBytes: 65536}, LogLen: 10, WaitsFor: "slot"}
 	d.Attempts = []queue.Attempt{{Number: 1, Worker: "w1", StartedAt: 1, FinishedAt: 2, Error: e, Usage: d.Usage, LogLen: 3}, {Number: 2}}

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -295,7 +296,7 @@ func TestWorkflowSchedule(t *testing.T) {
 	var s wire.Schedule
 	b.do("GET", "/v1/schedules/etl", "").ok(200, &s)
 	v, _ := b.node.Server().Schedule(workflow.ScheduleName{Namespace: b.ns, Name: "etl"})
-	if plan, err := command.DecodeRunTemplate(v.RunTemplate); err != nil || plan.Workflow != "etl" || !strings.Contains(string(plan.Meta), `"type":"scheduled"`) {
+	if plan, err := codec.Decode[command.NewRun](v.RunTemplate); err != nil || plan.Workflow != "etl" || !strings.Contains(string(plan.Meta), `"type":"scheduled"`) {
 		t.Errorf("%+v %v", plan, err)
 	}
 	b.do("POST", "/v1/workflows/etl/pause", "").ok(200, nil)

@@ -308,7 +308,7 @@ func TestCheckState_refusesStateAheadOfLog(t *testing.T) {
 		last.mustRestart()
 		last.waitLead()
 		last.mustPropose("y")
-		if got := last.shard.all(); !slices.Equal(got, []string{"x", "y"}) {
+		if got := last.state.all(); !slices.Equal(got, []string{"x", "y"}) {
 			t.Fatalf("commands: %q", got)
 		}
 	})

@@ -42,7 +42,7 @@ const skipsLimit = 2 * time.Second
 type authors struct {
 	node *Node
 	own  authorID
-	// The shard knows all skips of term, up to the entry known. Only the goroutine that applies
+	// The state machine knows all skips of term, up to the entry known. Only the goroutine that applies
 	// entries uses both.
 	term, known uint64
 }
@@ -55,15 +55,15 @@ func (a *authors) serveSkips(ctx context.Context, q skipsRequest) (skipsAnswer, 
 		defer cancel()
 		_ = n.applied.wait(ctx, q.Index) // the answer shows how far it is
 	}
-	answer := skipsAnswer{Applied: n.shard.AppliedIndex(), Author: q.Author == a.own}
-	answer.Skips = n.shard.Skips(q.Index)
+	answer := skipsAnswer{Applied: n.state.AppliedIndex(), Author: q.Author == a.own}
+	answer.Skips = n.state.Skips(q.Index)
 	return answer, n.Intact()
 }
 
-// prepare blocks until the shard can apply an entry with the same result as the other servers.
+// prepare blocks until the state machine can apply an entry with the same result as the other servers.
 func (a *authors) prepare(l *raft.Log) error {
 	n := a.node
-	if len(l.Extensions) < len(a.own) || authorID(l.Extensions) == a.own || l.Index <= n.shard.AppliedIndex() {
+	if len(l.Extensions) < len(a.own) || authorID(l.Extensions) == a.own || l.Index <= n.state.AppliedIndex() {
 		return nil
 	}
 	for tries := 1; l.Term != a.term || l.Index > a.known; tries++ {
@@ -84,7 +84,7 @@ func (a *authors) prepare(l *raft.Log) error {
 	return nil
 }
 
-// learn passes the skips of the other servers to the shard. It returns the entry up to which they
+// learn passes the skips of the other servers to the state machine. It returns the entry up to which they
 // are complete, or 0.
 func (a *authors) learn(l *raft.Log) (known uint64, err error) {
 	n := a.node
@@ -119,7 +119,7 @@ func (a *authors) learn(l *raft.Log) (known uint64, err error) {
 	for range servers {
 		x := <-replies
 		if x.err == nil && x.Applied >= l.Index {
-			return x.Applied, n.shard.Follow(l.Term, x.Skips)
+			return x.Applied, n.state.Follow(l.Term, x.Skips)
 		}
 		if x.err == nil {
 			waiting = append(waiting, x.Skips)
@@ -133,5 +133,5 @@ func (a *authors) learn(l *raft.Log) (known uint64, err error) {
 	if lead <= 0 || !deposed {
 		return 0, nil
 	}
-	return committed, n.shard.Follow(l.Term, waiting...)
+	return committed, n.state.Follow(l.Term, waiting...)
 }

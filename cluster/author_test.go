@@ -19,29 +19,29 @@ const (
 	repaired = "1.0.1"
 )
 
-// faultyShard is a real replica with this bug: it gets a name that no key of the store can have.
-type faultyShard struct{ *replica.Replica }
+// faultyState is a real replica with this bug: it gets a name that no key of the store can have.
+type faultyState struct{ *replica.Replica }
 
 func poisoned(entry []byte) []byte {
 	b, err := command.DecodeBatch(entry)
 	if err != nil {
 		return entry
 	}
-	out := command.AppendBatch(nil, b.T, len(b.Commands))
+	var encoded [][]byte
 	for _, c := range b.Commands {
 		if d, ok := c.(*command.PutDocument); ok && strings.HasPrefix(d.Name, "poison") {
 			d.Name = strings.Repeat("x", 70_000)
 		}
-		out = command.AppendCommand(out, command.Encode(0, c))
+		encoded = append(encoded, command.Encode(c))
 	}
-	return out
+	return command.EncodeBatch(b.T, encoded...)
 }
 
-func (f faultyShard) Apply(index, term uint64, entry []byte) []command.Result {
+func (f faultyState) Apply(index, term uint64, entry []byte) []command.Result {
 	return f.Replica.Apply(index, term, poisoned(entry))
 }
 
-func (f faultyShard) UseLog(read func(uint64) ([]byte, uint64, error)) {
+func (f faultyState) UseLog(read func(uint64) ([]byte, uint64, error)) {
 	f.Replica.UseLog(func(index uint64) ([]byte, uint64, error) {
 		entry, term, err := read(index)
 		return poisoned(entry), term, err
@@ -65,7 +65,7 @@ func (s *mixedServer) run(program string) {
 		s.t.Fatal(err)
 	}
 	if s.cfg.Program, s.program = program, s.replica; program == faulty {
-		s.program = faultyShard{s.replica}
+		s.program = faultyState{s.replica}
 	}
 	if err := s.start(); err != nil {
 		s.t.Fatal(err)
@@ -102,7 +102,7 @@ func (s *mixedServer) put(name string) command.Code {
 			continue
 		}
 		s.waitLead()
-		r, _, err := s.Propose(ctx, command.Encode(0, &command.PutDocument{Kind: command.KindVariable, Namespace: "default", Name: name}))
+		r, _, err := s.Propose(ctx, command.Encode(&command.PutDocument{Kind: command.KindVariable, Namespace: "default", Name: name}))
 		if err == nil {
 			return r.Code
 		} else if !errors.Is(err, command.ErrUnknownOutcome) {

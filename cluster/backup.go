@@ -15,11 +15,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A backup of the state contains a line that names the format, the shard's snapshot,
+// A backup of the state contains a line that names the format, the state machine's snapshot,
 // the index and term of its newest entry, and a SHA-256 of everything before
 // it.
 const (
-	backupHead = "windrow state 1\n"
+	backupHead = "windrow state 2\n"
 	backupTail = 8 + 8 + sha256.Size
 )
 
@@ -33,7 +33,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := n.shard.Checkpoint(ctx); err != nil {
+	if err := n.state.Checkpoint(ctx); err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
 	sum := sha256.New()
@@ -41,7 +41,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 	if _, err := buf.WriteString(backupHead); err != nil {
 		return err
 	}
-	at, term, err := n.shard.WriteSnapshot(ctx, buf)
+	at, term, err := n.state.WriteSnapshot(ctx, buf)
 	if err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}

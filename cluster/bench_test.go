@@ -14,7 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// void is a Shard that only counts, so that benchmarks measure the log alone.
+// void is a StateMachine that only counts, so that benchmarks measure the log alone.
 type void struct{ applied atomic.Uint64 }
 
 func (v *void) Apply(index, _ uint64, entry []byte) []command.Result {

@@ -37,7 +37,7 @@ func (n *Node) localChecksum(ctx context.Context, q checksumAt) (checksumAnswer,
 	if err := n.applied.wait(ctx, q.Index); err != nil {
 		return checksumAnswer{}, err
 	}
-	return checksumAnswer{n.shard.Checksum(q.Index)}, nil
+	return checksumAnswer{n.state.Checksum(q.Index)}, nil
 }
 
 // watchStates compares the states of all servers while this node leads.
@@ -45,7 +45,7 @@ func (n *Node) watchStates() {
 	var compared uint64
 	for n.ctx.Err() == nil {
 		n.rest(n.cfg.compareEvery)
-		index := n.shard.AppliedIndex()
+		index := n.state.AppliedIndex()
 		if l, _ := n.Leadership(); !l.Self || index == compared {
 			continue
 		}
@@ -69,7 +69,7 @@ func (n *Node) compareAt(index uint64) bool {
 	for _, s := range servers {
 		n.work.Go(func() {
 			if s.ID == n.id {
-				answers <- serverChecksum{s, n.shard.Checksum(index)}
+				answers <- serverChecksum{s, n.state.Checksum(index)}
 				return
 			}
 			ctx, cancel := context.WithTimeout(n.ctx, checksumLimit+time.Second)

@@ -19,7 +19,7 @@ func TestCompare_serverThatDiffersRebuildsItself(t *testing.T) {
 	c := mustCluster(t, 3, Config{compareEvery: 10 * time.Millisecond})
 	for round, pick := range []func() *server{c.follower, c.leader} {
 		bad := pick()
-		bad.shard.corrupt()
+		bad.state.corrupt()
 		for i := range 200 {
 			// On a busy machine, the leader can change. A command then has an unknown outcome, and can arrive twice.
 			eventually(t, "a command is applied", func() bool {
@@ -31,11 +31,11 @@ func TestCompare_serverThatDiffersRebuildsItself(t *testing.T) {
 			})
 		}
 		eventually(t, "all lists are equal", func() bool {
-			want := c[0].shard.all()
-			return !slices.Contains(want, "corrupt") && slices.Equal(want, c[1].shard.all()) && slices.Equal(want, c[2].shard.all())
+			want := c[0].state.all()
+			return !slices.Contains(want, "corrupt") && slices.Equal(want, c[1].state.all()) && slices.Equal(want, c[2].state.all())
 		})
 		eventually(t, "it answers again", func() bool { return bad.Intact() == nil })
-		if n := len(slices.Compact(slices.Sorted(slices.Values(c[0].shard.all())))); n != 200*(round+1) {
+		if n := len(slices.Compact(slices.Sorted(slices.Values(c[0].state.all())))); n != 200*(round+1) {
 			t.Errorf("%d commands, want %d", n, 200*(round+1))
 		}
 	}
@@ -45,7 +45,7 @@ func TestCompare_serverThatDiffersRebuildsItself(t *testing.T) {
 // one is right.
 func TestCompare_noMajorityKeepsAll(t *testing.T) {
 	c := mustCluster(t, 2, Config{compareEvery: 10 * time.Millisecond})
-	c.follower().shard.corrupt()
+	c.follower().state.corrupt()
 	if _, _, err := c[0].Propose(t.Context(), []byte("x")); err != nil {
 		t.Fatal(err)
 	}

@@ -15,13 +15,13 @@ import (
 	"github.com/windrow-dev/windrow/cluster/peer"
 )
 
-// Config configures a node. Folder, Net, Shard and Log are required. The caller
+// Config configures a node. Folder, Net, StateMachine and Log are required. The caller
 // must close Folder and Net after the node.
 type Config struct {
-	Folder *folder.Folder
-	Net    *peer.Net
-	Shard  Shard
-	Log    *slog.Logger
+	Folder       *folder.Folder
+	Net          *peer.Net
+	StateMachine StateMachine
+	Log          *slog.Logger
 
 	// RaftAddr is the address at which other nodes reach this one. The default
 	// is the address of Net.
@@ -113,8 +113,8 @@ const (
 )
 
 func (c *Config) defaults() error {
-	if c.Folder == nil || c.Net == nil || c.Shard == nil || c.Log == nil {
-		return errors.New("cluster: Folder, Net, Shard and Log are required")
+	if c.Folder == nil || c.Net == nil || c.StateMachine == nil || c.Log == nil {
+		return errors.New("cluster: Folder, Net, StateMachine and Log are required")
 	}
 	if c.RaftAddr == "" {
 		c.RaftAddr = c.Net.Addr().String()

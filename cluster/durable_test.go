@@ -66,18 +66,18 @@ func TestCrashAndRestart(t *testing.T) {
 			want = append(want, text)
 		}
 		if round == 1 {
-			if err := s.shard.Checkpoint(t.Context()); err != nil {
+			if err := s.state.Checkpoint(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
 		s.crash()
 		s.mustRestart()
 		s.waitLead()
-		if got := s.shard.all(); !slices.Equal(got, want) {
+		if got := s.state.all(); !slices.Equal(got, want) {
 			t.Fatalf("round %d: %q, want %q", round, got, want)
 		}
 	}
-	if s.shard.wentOld > 0 {
+	if s.state.wentOld > 0 {
 		t.Error("T went back over a restart")
 	}
 }
@@ -89,19 +89,19 @@ func TestSnapshotsBoundTheLog(t *testing.T) {
 	s.fill("a", 100, 40<<10)
 	eventually(t, "the log has been cut", func() bool { first, err := s.logs.FirstIndex(); return err == nil && first > 40 })
 	meta, ok := s.snapshots.Newest()
-	if !ok || meta.ShardIndex == 0 || s.shard.DurableIndex() < meta.ShardIndex {
-		t.Fatalf("snapshot %+v, durable %d", meta, s.shard.DurableIndex())
+	if !ok || meta.StateIndex == 0 || s.state.DurableIndex() < meta.StateIndex {
+		t.Fatalf("snapshot %+v, durable %d", meta, s.state.DurableIndex())
 	}
 	s.crash()
 	s.mustRestart()
 	s.waitLead()
-	if got := len(s.shard.all()); got != 100 {
+	if got := len(s.state.all()); got != 100 {
 		t.Fatalf("%d commands after the restart", got)
 	}
 	s.fill("b", 3, 10)
 }
 
-// TestStoreLost checks that a node does not start if its shard lacks entries
+// TestStoreLost checks that a node does not start if its state machine lacks entries
 // that were deleted from the log.
 func TestStoreLost(t *testing.T) {
 	t.Parallel()
@@ -252,7 +252,7 @@ func TestRestoreCutShort(t *testing.T) {
 	s.mustRestart() // the log on disk also ends long before the snapshot
 	s.waitLead()
 	s.mustPropose("c")
-	if got := s.shard.all(); !slices.Equal(got, []string{"a", "b", "c"}) {
+	if got := s.state.all(); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Fatalf("commands: %q", got)
 	}
 	if now := s.Clock().Now(); now < 99 {
@@ -261,7 +261,7 @@ func TestRestoreCutShort(t *testing.T) {
 	s.stop()
 	s.mustRestart()
 	s.waitLead()
-	if got := s.shard.all(); len(got) != 3 {
+	if got := s.state.all(); len(got) != 3 {
 		t.Fatalf("commands: %q", got)
 	}
 }
@@ -283,27 +283,27 @@ func TestLogIsNotCutPastTheStore(t *testing.T) {
 	if err := s.logs.DeleteRange(1, meta.Index+2); err == nil {
 		t.Fatal("cut past the snapshot")
 	}
-	s.shard.durable.Store(meta.ShardIndex - 1)
+	s.state.durable.Store(meta.StateIndex - 1)
 	if err := s.logs.DeleteRange(1, 2); err == nil {
 		t.Fatal("cut past what the store holds")
 	}
-	s.shard.durable.Store(meta.ShardIndex)
+	s.state.durable.Store(meta.StateIndex)
 	if err := s.logs.DeleteRange(1, 2); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestSnapshotIsNewest(t *testing.T) {
-	shard := &list{path: filepath.Join(t.TempDir(), "list")}
-	shard.applied.Store(9)
-	store, err := raftstore.OpenSnapshots(t.Context(), t.TempDir(), shard)
+	state := &list{path: filepath.Join(t.TempDir(), "list")}
+	state.applied.Store(9)
+	store, err := raftstore.OpenSnapshots(t.Context(), t.TempDir(), state)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got, err := store.List(); err != nil || len(got) > 0 {
 		t.Fatalf("a new store lists %v (%v)", got, err)
 	}
-	machine := &fsm{shard: shard, snapshots: store}
+	machine := &fsm{state: state, snapshots: store}
 	snap, err := machine.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -315,7 +315,7 @@ func TestSnapshotIsNewest(t *testing.T) {
 	if err := errors.Join(snap.Persist(sink), sink.Close()); err != nil {
 		t.Fatal(err)
 	}
-	shard.applied.Store(12) // the file may be newer than the snapshot
+	state.applied.Store(12) // the file may be newer than the snapshot
 	meta, r, err := store.Open(sink.ID())
 	if err != nil || meta.Index != 9 {
 		t.Fatalf("%+v, %v", meta, err)
@@ -334,7 +334,7 @@ func TestSnapshotIsNewest(t *testing.T) {
 	if _, _, err := store.Open("another"); err == nil {
 		t.Fatal("opened a snapshot that is not there")
 	}
-	shard.applied.Store(8)
+	state.applied.Store(8)
 	_, r, err = store.Open(sink.ID())
 	if err != nil {
 		t.Fatal(err)

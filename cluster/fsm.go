@@ -12,18 +12,18 @@ import (
 	"github.com/windrow-dev/windrow/cluster/raftstore"
 )
 
-// fsm connects Raft to the shard. Raft calls all its methods from one
+// fsm connects Raft to the state machine. Raft calls all its methods from one
 // goroutine, except Persist.
 type fsm struct {
-	shard     Shard
+	state     StateMachine
 	snapshots *raftstore.Snapshots
 	// prepare, if set, is called before each entry is applied. It may block.
 	prepare func(l *raft.Log) error
 	// applied is called after each applied entry, with its results.
 	applied func(l *raft.Log, results []command.Result)
-	// restored is called after a restore has changed the shard's applied index.
+	// restored is called after a restore has changed the state machine's applied index.
 	restored func()
-	// failed is called with the reason why the shard cannot continue. Nothing
+	// failed is called with the reason why the state machine cannot continue. Nothing
 	// is applied afterwards.
 	failed func(error)
 	fault  error
@@ -67,7 +67,7 @@ func (f *fsm) apply(l *raft.Log) {
 	f.applied(l, results)
 }
 
-// try applies an entry and converts a panic of the shard to an error.
+// try applies an entry and converts a panic of the state machine to an error.
 func (f *fsm) try(l *raft.Log) (results []command.Result, err error) {
 	defer func() {
 		switch fault := recover().(type) {
@@ -83,7 +83,7 @@ func (f *fsm) try(l *raft.Log) (results []command.Result, err error) {
 			return nil, err
 		}
 	}
-	return f.shard.Apply(l.Index, l.Term, l.Data), nil
+	return f.state.Apply(l.Index, l.Term, l.Data), nil
 }
 
 // Snapshot implements raft.FSM.
@@ -93,24 +93,24 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if f.fault != nil {
 		return nil, f.fault
 	}
-	return &checkpoint{fsm: f, index: f.shard.AppliedIndex()}, nil
+	return &checkpoint{fsm: f, index: f.state.AppliedIndex()}, nil
 }
 
 // Restore implements raft.FSM.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.shard.Restore(r); err != nil {
+	if err := f.state.Restore(r); err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
 	}
-	if err := f.snapshots.Restored(f.shard.AppliedIndex()); err != nil {
+	if err := f.snapshots.Restored(f.state.AppliedIndex()); err != nil {
 		return err
 	}
 	f.restored()
 	return nil
 }
 
-// checkpoint is a local snapshot without data: the shard's own files contain
+// checkpoint is a local snapshot without data: the state machine's own files contain
 // everything up to index.
 type checkpoint struct {
 	fsm   *fsm

@@ -77,7 +77,7 @@ type Stats struct {
 func (n *Node) Stats() Stats {
 	s := Stats{
 		Term: n.raft.CurrentTerm(), Committed: n.raft.CommitIndex(),
-		Applied: n.shard.AppliedIndex(), Durable: n.shard.DurableIndex(),
+		Applied: n.state.AppliedIndex(), Durable: n.state.DurableIndex(),
 	}
 	if first, err := n.logs.FirstIndex(); err == nil { // Health reports errors
 		s.First = first

@@ -66,7 +66,7 @@ func childMain() int {
 	}
 	go func() { // like the store does
 		for range time.Tick(100 * time.Millisecond) {
-			_ = s.shard.Checkpoint(ctx)
+			_ = s.state.Checkpoint(ctx)
 		}
 	}()
 	go func() {
@@ -244,7 +244,7 @@ func TestKillLoneServer(t *testing.T) {
 	}
 	c := reopen(t, list)
 	c[0].waitLead()
-	checkAcked(t, p.acked, c[0].shard.all())
+	checkAcked(t, p.acked, c[0].state.all())
 }
 
 // TestKillServers kills the leader, kills a follower, and suspends the leader

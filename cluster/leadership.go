@@ -134,7 +134,7 @@ const caughtUpPoll = 50 * time.Millisecond
 // caughtUp waits until all entries committed so far are applied. It returns
 // false if the leadership is lost before that.
 func (n *Node) caughtUp(ctx context.Context, term uint64) bool {
-	index, err := n.logs.LastCommand(n.raft.CommitIndex(), n.shard.AppliedIndex())
+	index, err := n.logs.LastCommand(n.raft.CommitIndex(), n.state.AppliedIndex())
 	for err == nil {
 		wait, cancel := context.WithTimeout(ctx, caughtUpPoll)
 		waited := n.applied.wait(wait, index)
@@ -151,12 +151,12 @@ func (n *Node) caughtUp(ctx context.Context, term uint64) bool {
 }
 
 // passRestored appends empty entries to the log until it is as long as the
-// shard's state. A received snapshot may be newer than its index. After a
+// state. A received snapshot may be newer than its index. After a
 // manual recovery, a server may lead with such a snapshot but without the
 // entries behind it. New commands must not get the indexes of those entries,
-// because the shard would skip them.
+// because the state machine would skip them.
 func (n *Node) passRestored() bool {
-	for n.raft.LastIndex() < n.shard.AppliedIndex() {
+	for n.raft.LastIndex() < n.state.AppliedIndex() {
 		if err := n.raft.Barrier(0).Error(); err != nil {
 			return false
 		}

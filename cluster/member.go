@@ -119,7 +119,7 @@ func (n *Node) self() Member {
 	return Member{
 		Usage: usage, VotesFor: voters,
 		ID: n.ID(), Incarnation: n.cfg.Folder.Incarnation(), Role: n.cfg.Role, RaftAddr: n.cfg.RaftAddr, HTTPAddr: n.cfg.HTTPAddr,
-		Version: n.cfg.Version, Program: n.cfg.Program, Applied: n.shard.AppliedIndex(), Problem: n.problem(),
+		Version: n.cfg.Version, Program: n.cfg.Program, Applied: n.state.AppliedIndex(), Problem: n.problem(),
 	}
 }
 

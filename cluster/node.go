@@ -22,7 +22,7 @@ type Node struct {
 	cfg   Config
 	id    raft.ServerID // node id and incarnation
 	log   *slog.Logger
-	shard Shard
+	state StateMachine
 
 	disk      *raftstore.Disk
 	logs      *raftstore.Log
@@ -73,10 +73,10 @@ func Start(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Log, shard: cfg.Shard,
+		cfg: cfg, log: cfg.Log, state: cfg.StateMachine,
 		notify:  make(chan bool, 16),
 		clock:   clock.New(cfg.Clocks),
-		applied: &watermark{current: cfg.Shard.AppliedIndex},
+		applied: &watermark{current: cfg.StateMachine.AppliedIndex},
 		changed: make(chan struct{}),
 		failed:  make(chan struct{}),
 		feed:    newCommitFeed(),
@@ -116,7 +116,7 @@ func (n *Node) open() error {
 	if err != nil {
 		return err
 	}
-	if n.snapshots, err = raftstore.OpenSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.shard); err != nil {
+	if n.snapshots, err = raftstore.OpenSnapshots(n.ctx, n.cfg.Folder.Path("raft", "snapshots"), n.state); err != nil {
 		return err
 	}
 	if err := n.snapshots.Recover(); err != nil {
@@ -133,11 +133,11 @@ func (n *Node) open() error {
 		return err
 	}
 	n.logs.Dispensable, n.logs.Stored, n.logs.Full = n.dispensable, n.hints.logged, n.cfg.NoSpace
-	n.logs.Applied, n.logs.Damaged = n.shard.AppliedIndex, func(error) {} // errors are returned until Raft runs
+	n.logs.Applied, n.logs.Damaged = n.state.AppliedIndex, func(error) {} // errors are returned until Raft runs
 	if n.hints.stored, err = n.logs.LastIndex(); err != nil {
 		return fmt.Errorf("read log: %w", err)
 	}
-	n.shard.UseLog(n.logs.Command)
+	n.state.UseLog(n.logs.Command)
 	if err := n.alignLog(); err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func (n *Node) open() error {
 	if err := n.bootstrapAlone(conf); err != nil {
 		return err
 	}
-	n.machine = &fsm{shard: n.shard, snapshots: n.snapshots, applied: n.onApplied, restored: n.onRestored, failed: n.halt}
+	n.machine = &fsm{state: n.state, snapshots: n.snapshots, applied: n.onApplied, restored: n.onRestored, failed: n.halt}
 	if err := n.recoverServers(conf, n.machine); err != nil {
 		return err
 	}
@@ -225,8 +225,8 @@ func (n *Node) dispensable(index uint64) error {
 	if !ok || meta.File != "" {
 		return errors.New("there is no snapshot")
 	}
-	if durable := n.shard.DurableIndex(); durable < meta.ShardIndex {
-		return fmt.Errorf("the store contains entries up to %d, but the snapshot up to %d", durable, meta.ShardIndex)
+	if durable := n.state.DurableIndex(); durable < meta.StateIndex {
+		return fmt.Errorf("the store contains entries up to %d, but the snapshot up to %d", durable, meta.StateIndex)
 	}
 	if last, err := n.logs.LastIndex(); err == nil && index > meta.Index && index != last {
 		return fmt.Errorf("the snapshot contains entries only up to %d", meta.Index)
@@ -253,7 +253,7 @@ func (n *Node) onApplied(l *raft.Log, results []command.Result) {
 	n.applied.advance()
 }
 
-// halt stops the node because its shard cannot continue.
+// halt stops the node because its state machine cannot continue.
 func (n *Node) halt(err error) {
 	n.proposer.close()
 	n.fail(err)
@@ -261,12 +261,12 @@ func (n *Node) halt(err error) {
 
 // onRestored is called after a restore of the state, on the applying goroutine.
 func (n *Node) onRestored() {
-	n.clock.Seen(n.shard.Time())
+	n.clock.Seen(n.state.Time())
 	n.applied.advance()
 }
 
 // AppliedIndex returns the newest entry whose effects can be read on this node.
-func (n *Node) AppliedIndex() uint64 { return n.shard.AppliedIndex() }
+func (n *Node) AppliedIndex() uint64 { return n.state.AppliedIndex() }
 
 // ID returns this node's id.
 func (n *Node) ID() string { return n.cfg.Folder.NodeID() }
@@ -323,7 +323,7 @@ func (n *Node) close(patience context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeLimit)
 	defer cancel()
-	err := n.shard.Checkpoint(ctx)
+	err := n.state.Checkpoint(ctx)
 	n.cancel(ErrClosed)
 	n.publish(Leadership{}) // stops forwarding
 	ended := make(chan error, 1)

@@ -168,7 +168,7 @@ func TestBackupAndRestore(t *testing.T) {
 			c.leader().mustPropose("after")
 			c.follower().mustPropose("and more")
 			got := c.same()
-			if want := append(old.shard.all(), "after", "and more"); !slices.Equal(got, want) {
+			if want := append(old.state.all(), "after", "and more"); !slices.Equal(got, want) {
 				t.Fatalf("commands: %q, want %q", got, want)
 			}
 			lead := c.leader()
@@ -192,7 +192,7 @@ func TestBackupAndRestore(t *testing.T) {
 		if err := old.Restore(within(t), strings.NewReader("no backup"), nil); !errors.Is(err, ErrBackup) {
 			t.Errorf("no backup: %v", err)
 		}
-		if len(old.shard.all()) != 7 {
+		if len(old.state.all()) != 7 {
 			t.Error("a damaged backup changed the state")
 		}
 	})
@@ -221,7 +221,7 @@ func TestRecoverServers(t *testing.T) {
 	last.mustRestart()
 	last.waitLead()
 	last.mustPropose("alone")
-	if got := last.shard.all(); len(got) != 62 || got[61] != "alone" {
+	if got := last.state.all(); len(got) != 62 || got[61] != "alone" {
 		t.Fatalf("%d commands", len(got))
 	}
 	if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
@@ -230,7 +230,7 @@ func TestRecoverServers(t *testing.T) {
 	last.stop()
 	last.mustRestart()
 	last.waitLead()
-	if got := last.shard.all(); len(got) != 62 {
+	if got := last.state.all(); len(got) != 62 {
 		t.Fatalf("%d commands", len(got))
 	}
 }
@@ -256,7 +256,7 @@ func TestRestoredPastTheLog(t *testing.T) {
 	if _, index := s.mustPropose("c"); index <= 40 {
 		t.Fatalf("entry %d was given again", index)
 	}
-	if got := s.shard.all(); !slices.Equal(got, []string{"a", "b", "c"}) {
+	if got := s.state.all(); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Fatalf("commands: %q", got)
 	}
 }
@@ -331,7 +331,7 @@ func TestClusterTime_ofANewClusterIsTheDate(t *testing.T) {
 	lead := c.leader()
 	ready.Store(true)
 	lead.mustPropose("x")
-	if at := time.Unix(0, lead.shard.Time()); time.Since(at) > time.Minute {
+	if at := time.Unix(0, lead.state.Time()); time.Since(at) > time.Minute {
 		t.Errorf("the first command has the time %v", at)
 	}
 }
@@ -378,7 +378,7 @@ func TestClusterTime(t *testing.T) {
 		t.Fatalf("T went back to %v", a)
 	}
 	for _, s := range c {
-		if s.shard.wentOld > 0 {
+		if s.state.wentOld > 0 {
 			t.Errorf("%s saw T go back", s.name)
 		}
 	}

@@ -158,17 +158,15 @@ func (p *proposer) propose(ctx context.Context, c *call) error {
 // caller holds p.mu, so the times T have the same order as the entries.
 func (p *proposer) flush() {
 	for p.term != 0 && p.maySend() && p.unreaped < unreaped {
-		calls, count, size := p.queue.take(entryCommands, entryBytes)
+		calls, count, _ := p.queue.take(entryCommands, entryBytes)
 		if count == 0 {
 			return
 		}
-		e := &entry{calls: calls, count: count}
-		e.data = command.AppendBatch(make([]byte, 0, size+32), p.clock.Now(), count)
+		commands := make([][]byte, 0, count)
 		for _, c := range calls {
-			for _, cmd := range c.cmds {
-				e.data = command.AppendCommand(e.data, cmd)
-			}
+			commands = append(commands, c.cmds...)
 		}
+		e := &entry{calls: calls, count: count, data: command.EncodeBatch(p.clock.Now(), commands...)}
 		p.inflight = append(p.inflight, e)
 		p.unreaped++
 		e.future = p.apply(e.data)

@@ -26,7 +26,7 @@ func (n *Node) ReadIndex(ctx context.Context) (uint64, error) {
 	if n.alone() {
 		// No other node can have acknowledged anything, and this node applies
 		// entries before it acknowledges them.
-		return n.shard.AppliedIndex(), nil
+		return n.state.AppliedIndex(), nil
 	}
 	index, err := n.reads.join(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (n *Node) confirmed() (uint64, error) {
 	if err := n.confirmTerm(l.Term); err != nil {
 		return 0, err
 	}
-	return n.logs.LastCommand(commit, n.shard.AppliedIndex())
+	return n.logs.LastCommand(commit, n.state.AppliedIndex())
 }
 
 // readIndex requests the read index from the current leader.

@@ -76,7 +76,7 @@ func (n *Node) rebuildFrom(o rebuildOrder) {
 			return
 		}
 		n.wrong.Store(false)
-		n.log.Info("rebuilt the state", "index", n.shard.AppliedIndex())
+		n.log.Info("rebuilt the state", "index", n.state.AppliedIndex())
 		if n.raft.State() == raft.Leader { // no other server could lead
 			select {
 			case n.notify <- true:
@@ -107,7 +107,7 @@ func (n *Node) fetchState(addr string) error {
 	defer func() { _ = s.Close() }()
 	stop := context.AfterFunc(n.ctx, func() { _ = s.Close() })
 	defer stop()
-	if err := s.Send(binary.AppendUvarint(nil, n.shard.AppliedIndex())); err != nil {
+	if err := s.Send(binary.AppendUvarint(nil, n.state.AppliedIndex())); err != nil {
 		return err
 	}
 	f, err := os.CreateTemp(n.cfg.Folder.Path("raft", "snapshots"), "rebuild-*.data")
@@ -156,7 +156,7 @@ func (n *Node) serveState(ctx context.Context, s peer.Stream) {
 		return
 	}
 	w := bufio.NewWriterSize(sender{s}, 256<<10)
-	at, _, err := n.shard.WriteSnapshot(ctx, w)
+	at, _, err := n.state.WriteSnapshot(ctx, w)
 	if err == nil && at < index {
 		err = fmt.Errorf("the received state contains entries up to %d instead of %d", at, index)
 	}
@@ -209,10 +209,10 @@ func (f *fsm) replace(r io.Reader, log raft.LogStore) error {
 	if f.fault != nil {
 		return f.fault
 	}
-	if err := f.shard.Restore(r); err != nil {
+	if err := f.state.Restore(r); err != nil {
 		return fmt.Errorf("restore the state: %w", err)
 	}
-	for i := f.shard.AppliedIndex() + 1; i <= f.last; i++ {
+	for i := f.state.AppliedIndex() + 1; i <= f.last; i++ {
 		var l raft.Log
 		if err := log.GetLog(i, &l); err != nil {
 			return fmt.Errorf("read log entry %d: %w", i, err)

@@ -76,7 +76,7 @@ func (n *Node) checkState() error {
 		return fmt.Errorf("read log: %w", err)
 	}
 	meta, _ := n.snapshots.Newest()
-	have, known := n.shard.AppliedIndex(), max(last, meta.Index, meta.ShardIndex)
+	have, known := n.state.AppliedIndex(), max(last, meta.Index, meta.StateIndex)
 	if have <= known {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (n *Node) recoverLog(applied uint64) error {
 	if err != nil {
 		return fmt.Errorf("read term: %w", err)
 	}
-	if err := n.shard.Checkpoint(n.ctx); err != nil {
+	if err := n.state.Checkpoint(n.ctx); err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
 	known, err := n.storedConfiguration()
@@ -166,5 +166,5 @@ func (n *Node) storedConfiguration() (raft.Configuration, error) {
 // recovering is an fsm that is its own newest snapshot.
 type recovering struct{ *fsm }
 
-// Restore implements raft.FSM. The shard already has the state.
+// Restore implements raft.FSM. The state machine already has the state.
 func (recovering) Restore(io.ReadCloser) error { return nil }

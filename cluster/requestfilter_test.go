@@ -44,7 +44,7 @@ func TestRaft_forgedRequestsAreRefused(t *testing.T) {
 		t.Errorf("term %d became %d", term, now)
 	}
 	s.mustPropose("goes on")
-	if got := s.shard.all(); len(got) != 2 {
+	if got := s.state.all(); len(got) != 2 {
 		t.Errorf("the log has %q", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Names of the calls and streams between nodes.
@@ -164,7 +165,7 @@ func appendOutcome(dst []byte, index uint64, results []command.Result) []byte {
 	dst = binary.AppendUvarint(dst, index)
 	list := make([][]byte, len(results))
 	for i := range results {
-		list[i] = results[i].Append(nil)
+		list[i] = codec.Encode(&results[i])
 	}
 	return appendList(dst, list)
 }
@@ -180,7 +181,7 @@ func readOutcome(b []byte) (uint64, []command.Result, error) {
 	}
 	results := make([]command.Result, len(list))
 	for i := range list {
-		if results[i], err = command.DecodeResult(list[i]); err != nil {
+		if results[i], err = codec.Decode[command.Result](list[i]); err != nil {
 			return 0, nil, err
 		}
 	}

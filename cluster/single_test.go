@@ -42,7 +42,7 @@ func TestLoneServer(t *testing.T) {
 	}
 	s.waitLead()
 	t.Logf("second start to leader: %v", time.Since(began))
-	if got := len(s.shard.all()); got != 10 {
+	if got := len(s.state.all()); got != 10 {
 		t.Fatalf("after restart: %d commands, want 10", got)
 	}
 }
@@ -75,7 +75,7 @@ func TestConcurrentCommandsCoalesce(t *testing.T) {
 	}
 	work.Wait()
 	seen := map[string]bool{}
-	for _, c := range s.shard.all() {
+	for _, c := range s.state.all() {
 		if seen[c] {
 			t.Fatalf("%s was applied twice", c)
 		}
@@ -87,7 +87,7 @@ func TestConcurrentCommandsCoalesce(t *testing.T) {
 	if entries := s.AppliedIndex(); entries > callers*each/4 {
 		t.Errorf("%d commands took %d entries", callers*each, entries)
 	}
-	if s.shard.wentOld > 0 {
-		t.Errorf("T went back %d times", s.shard.wentOld)
+	if s.state.wentOld > 0 {
+		t.Errorf("T went back %d times", s.state.wentOld)
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-// list is a Shard that stores all commands in order. Checkpoint writes them to
+// list is a StateMachine that stores all commands in order. Checkpoint writes them to
 // a file.
 type list struct {
 	path string
@@ -100,7 +100,7 @@ func (l *list) note(index uint64) {
 
 var crcTable = crc64.MakeTable(crc64.ECMA)
 
-// Checksum implements Shard.
+// Checksum implements StateMachine.
 func (l *list) Checksum(index uint64) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -240,10 +240,10 @@ type server struct {
 	addr    string
 	net     *peer.Net
 	folder  *folder.Folder
-	shard   *list
-	void    *void // replaces shard if set
-	program Shard // likewise
-	// restoring is passed to the shard.
+	state   *list
+	void    *void        // replaces state machine if set
+	program StateMachine // likewise
+	// restoring is passed to the state machine.
 	restoring func()
 	warnings  *logText // since the last start
 	*Node
@@ -275,18 +275,18 @@ func (s *server) start() error {
 		return errors.Join(err, s.folder.Close())
 	}
 	s.addr = s.net.Addr().String()
-	if s.shard, err = openList(filepath.Join(s.dir, "list")); err != nil {
+	if s.state, err = openList(filepath.Join(s.dir, "list")); err != nil {
 		return err
 	}
-	s.shard.restoring = s.restoring
+	s.state.restoring = s.restoring
 	cfg := s.cfg
-	cfg.Folder, cfg.Net, cfg.Shard, cfg.Log = s.folder, s.net, s.shard, log
+	cfg.Folder, cfg.Net, cfg.StateMachine, cfg.Log = s.folder, s.net, s.state, log
 	cfg.TimeoutFactor = 4 // on a busy machine, this process can stand still for longer than a leader's lease
 	if s.void != nil {
-		cfg.Shard = s.void
+		cfg.StateMachine = s.void
 	}
 	if s.program != nil {
-		cfg.Shard = s.program
+		cfg.StateMachine = s.program
 	}
 	if s.Node, err = Start(cfg); err != nil {
 		return errors.Join(err, s.net.Close(), s.folder.Close())
@@ -371,7 +371,7 @@ func (s *server) mustPropose(text string) (command.Result, uint64) {
 		if err != nil {
 			s.t.Fatalf("read after %.40q: %v", text, err)
 		}
-		if at := slices.Index(s.shard.all(), text); at >= 0 {
+		if at := slices.Index(s.state.all(), text); at >= 0 {
 			return command.Result{Detail: text, Version: uint32(at + 1)}, index
 		}
 	}

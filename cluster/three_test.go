@@ -93,9 +93,9 @@ func (c servers) same() []string {
 	var want []string
 	eventually(c[0].t, "all servers hold the same", func() bool {
 		live := c.running()
-		want = live[0].shard.all()
+		want = live[0].state.all()
 		for _, s := range live[1:] {
-			if !slices.Equal(want, s.shard.all()) {
+			if !slices.Equal(want, s.state.all()) {
 				return false
 			}
 		}
@@ -143,7 +143,7 @@ func TestReadYourWritesAnywhere(t *testing.T) {
 		} else if _, err := reader.ReadIndex(within(t)); err != nil {
 			t.Fatal(err)
 		}
-		if got := reader.shard.all(); !slices.Contains(got, text) {
+		if got := reader.state.all(); !slices.Contains(got, text) {
 			t.Fatalf("%s is not there after it was acknowledged: %q", text, got)
 		}
 	}

@@ -55,7 +55,7 @@ func (n *Node) keepTime() {
 // startTime sets T for a new leader. T is at least the last one in the log, and
 // the wall clock's time if that can be trusted.
 func (n *Node) startTime() {
-	last, limit := n.shard.Time(), clockAtStart
+	last, limit := n.state.Time(), clockAtStart
 	if last == 0 {
 		limit = clockAtBootstrap
 	}

@@ -21,7 +21,7 @@ func (n *Node) installBuiltin(ctx context.Context, task string) (known bool, err
 		return false, nil
 	}
 	driver, revision := builtin.Driver()
-	if d, ok := n.server.Document(command.KindModule, "", queue.Builtin, 0); ok && d.Attributes.Slots >= revision {
+	if d, ok := n.server.Document(command.KindModule, "", queue.Builtin, 0); ok && d.Attributes.Revision >= revision {
 		return true, nil
 	}
 	if err := n.putBuiltin(ctx, driver, revision); err != nil {
@@ -40,7 +40,7 @@ func (n *Node) putBuiltin(ctx context.Context, driver string, revision uint32) e
 	if _, _, err := n.server.Put(ctx, bytes.NewReader(archive), info.Digest); err != nil {
 		return err
 	}
-	put := &command.PutDocument{Kind: command.KindModule, Name: queue.Builtin, Digest: info.Digest, Attributes: command.Attributes{Slots: revision}}
+	put := &command.PutDocument{Kind: command.KindModule, Name: queue.Builtin, Digest: info.Digest, Attributes: command.Attributes{Revision: revision}}
 	if put.Body, err = json.Marshal(&info); err != nil {
 		return err
 	}

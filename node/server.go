@@ -32,7 +32,7 @@ func (n *Node) openReplica(context.Context) (err error) {
 		return n.journal.Close()
 	})
 	n.replica, err = replica.Open(replica.Options{
-		Shard: server.Shard, Logger: n.log, Values: n.blobs, MaxValue: n.cfg.MaxValue, ItemTasks: decide.ItemTasks,
+		Logger: n.log, Values: n.blobs, MaxValue: n.cfg.MaxValue, ItemTasks: decide.ItemTasks,
 		Store: store.Options{
 			Dir: n.folder.Path("state"), Logger: n.log, Failed: n.fail,
 			LowBytes: n.cfg.MinFreeBytes, LowPercent: n.cfg.MinFreePercent, MemTable: n.parts.MemTable, Reserve: n.parts.Reserve,

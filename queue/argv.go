@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Limits of the arguments that a call passes to its program.
@@ -38,7 +40,7 @@ func ParseArgv(b []byte) ([]string, error) {
 	}
 	var argv []string
 	if err := json.Unmarshal(b, &argv); err != nil {
-		return nil, fmt.Errorf("%w: argv: %w", ErrPayload, err)
+		return nil, fmt.Errorf("%w: argv: %w", codec.ErrDamaged, err)
 	}
 	return argv, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -44,7 +45,7 @@ func TestPayload_largePartsMoveToABlobAndBack(t *testing.T) {
 		}
 	}
 	damaged := queue.Payload{Args: []byte("[]"), Blob: "sha256:00"}
-	if err := damaged.RestoreLarge([]byte("x")); !errors.Is(err, queue.ErrPayload) {
+	if err := damaged.RestoreLarge([]byte("x")); !errors.Is(err, codec.ErrDamaged) {
 		t.Errorf("damaged arguments give %v", err)
 	}
 }

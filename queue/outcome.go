@@ -4,12 +4,12 @@ import "strconv"
 
 // Outcome is the outcome of an attempt, as reported by the worker.
 type Outcome struct {
-	OK     bool
+	OK     bool   `codec:"-"`
 	Result []byte // one JSON text if OK; nil means null
 	// Blob is the digest of the result if it is larger than MaxInline. Result
 	// is nil then.
 	Blob   string
-	Error  *Error // set if not OK
+	Error  *Error `codec:"unless=OK"` // set if not OK
 	Usage  Usage
 	Log    []byte // end of the attempt's log, at most LogTail bytes
 	LogLen int64  // number of bytes that the guest wrote to its log
@@ -38,6 +38,12 @@ type Outcome struct {
 	Started, Finished int64
 }
 
+// FinishDecoding derives OK, so that no decoded outcome fails without an error.
+func (o *Outcome) FinishDecoding() error {
+	o.OK = o.Error == nil
+	return nil
+}
+
 // Record is the state of a function at the end of an attempt. Only a sandbox decodes it.
 type Record struct {
 	// Data is encrypted everywhere outside a worker.
@@ -59,7 +65,7 @@ type Usage struct {
 // below or a name that the guest chose.
 type Error struct {
 	Type    string `json:"type"`
-	Message string `json:"message"`
+	Message string `json:"message" codec:"unless=Reason"`
 	// Reason is set for errors of the state machine and some of the leader. Message is then its
 	// sentence, which is not stored.
 	Reason Reason `json:"-"`
@@ -74,6 +80,14 @@ type Error struct {
 	After int64 `json:"-"`
 	// Restart lets a retry start at the function's first line, instead of its last wait.
 	Restart bool `json:"-"`
+}
+
+// FinishDecoding puts the reason into the words of this program.
+func (e *Error) FinishDecoding() error {
+	if e.Reason.Code != "" {
+		e.Message = e.Reason.String()
+	}
+	return nil
 }
 
 // Error types of an attempt.

@@ -2,12 +2,11 @@ package queue
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Payload holds the arguments of a call and the values that only people read.
@@ -39,9 +38,10 @@ type Payload struct {
 	// attempt. ResumeBlob is its digest if it is larger than MaxInline.
 	Resume     []byte
 	ResumeBlob string
-	// Files lists the digests of the layers of the files that the task's run shares, oldest first. It is nil if the task shares
-	// no files. Like Resume, it is never stored.
-	Files []string
+	// SharesFiles is set if the task's run shares files. Files then lists the digests of their layers,
+	// oldest first. Like Resume, both are never stored.
+	SharesFiles bool
+	Files       []string
 	// Record is the encoded Record from which the function continues, or nil. It is stored elsewhere.
 	Record []byte
 }
@@ -49,122 +49,11 @@ type Payload struct {
 // UnknownValue stands for an argument that is too expensive to read, or that does not exist yet.
 const UnknownValue = `"…"`
 
-// ErrPayload reports that a stored payload is damaged.
-var ErrPayload = errors.New("damaged payload")
-
-const (
-	payloadRaw = 1 << iota
-	payloadResume
-	payloadRedact
-	payloadBytes
-	payloadArgv
-	payloadFiles
-	payloadRecord
-)
-
 // Append appends the encoded payload to dst.
-func (p *Payload) Append(dst []byte) []byte {
-	var flags byte
-	if p.Raw {
-		flags |= payloadRaw
-	}
-	if p.Bytes {
-		flags |= payloadBytes
-	}
-	resumes := p.Resume != nil || p.ResumeBlob != ""
-	if resumes {
-		flags |= payloadResume
-	}
-	if p.Redact != nil {
-		flags |= payloadRedact
-	}
-	if p.Argv != nil {
-		flags |= payloadArgv
-	}
-	if p.Files != nil {
-		flags |= payloadFiles
-	}
-	if p.Record != nil {
-		flags |= payloadRecord
-	}
-	dst = append(dst, 1, flags)
-	for _, b := range [...][]byte{p.Args, p.Kwargs, p.Input, []byte(p.Blob), p.Labels, p.Headers} {
-		dst = appendField(dst, b)
-	}
-	if resumes {
-		dst = appendField(appendField(dst, p.Resume), []byte(p.ResumeBlob))
-	}
-	if p.Redact != nil {
-		dst = appendField(dst, p.Redact)
-	}
-	if p.Argv != nil {
-		dst = appendField(dst, p.Argv)
-	}
-	if p.Files != nil {
-		dst = appendField(dst, []byte(strings.Join(p.Files, " ")))
-	}
-	if p.Record != nil {
-		dst = appendField(dst, p.Record)
-	}
-	return dst
-}
-
-func appendField(dst, b []byte) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
-}
-
-// cutField undoes appendField. An empty field is nil.
-func cutField(b []byte) (field, rest []byte, err error) {
-	n, used := binary.Uvarint(b)
-	if used <= 0 || n > uint64(len(b)-used) {
-		return nil, nil, ErrPayload
-	}
-	if b = b[used:]; n > 0 {
-		field = b[:n:n]
-	}
-	return field, b[n:], nil
-}
+func (p *Payload) Append(dst []byte) []byte { return codec.Append(dst, p) }
 
 // DecodePayload decodes the result of Append. The fields alias b.
-func DecodePayload(b []byte) (Payload, error) {
-	var p Payload
-	if len(b) < 2 || b[0] != 1 {
-		return p, ErrPayload
-	}
-	p.Raw, p.Bytes = b[1]&payloadRaw != 0, b[1]&payloadBytes != 0
-	var blob, resumeBlob, files []byte
-	fields := []*[]byte{&p.Args, &p.Kwargs, &p.Input, &blob, &p.Labels, &p.Headers}
-	if b[1]&payloadResume != 0 {
-		fields = append(fields, &p.Resume, &resumeBlob)
-	}
-	if b[1]&payloadRedact != 0 {
-		fields = append(fields, &p.Redact)
-	}
-	if b[1]&payloadArgv != 0 {
-		fields = append(fields, &p.Argv)
-	}
-	if b[1]&payloadFiles != 0 {
-		fields = append(fields, &files)
-	}
-	if b[1]&payloadRecord != 0 {
-		fields = append(fields, &p.Record)
-	}
-	rest := b[2:]
-	for _, field := range fields {
-		var err error
-		if *field, rest, err = cutField(rest); err != nil {
-			return Payload{}, err
-		}
-	}
-	p.Blob, p.ResumeBlob = string(blob), string(resumeBlob)
-	if b[1]&payloadFiles != 0 {
-		p.Files = append([]string{}, strings.Fields(string(files))...)
-	}
-	if len(rest) != 0 {
-		return Payload{}, ErrPayload
-	}
-	return p, nil
-}
+func DecodePayload(b []byte) (Payload, error) { return codec.Decode[Payload](b) }
 
 // MayRedact reports whether a record can contain an encoded payload with Redact.
 func MayRedact(record []byte) bool {
@@ -180,7 +69,7 @@ func WithFiles(payload []byte, layers []string) []byte {
 	if err != nil {
 		return payload
 	}
-	p.Files = layers
+	p.SharesFiles, p.Files = true, layers
 	return p.Append(nil)
 }
 
@@ -222,7 +111,7 @@ func (p *Payload) RestoreLarge(blob []byte) error {
 	}
 	var both struct{ Args, Kwargs json.RawMessage }
 	if err := json.Unmarshal(blob, &both); err != nil {
-		return fmt.Errorf("%w: large arguments: %w", ErrPayload, err)
+		return fmt.Errorf("%w: large arguments: %w", codec.ErrDamaged, err)
 	}
 	p.Args, p.Kwargs, p.Blob = both.Args, both.Kwargs, ""
 	return nil

@@ -1,28 +1,24 @@
 package queue
 
 import (
+	"errors"
 	"strings"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Append appends the encoded record to dst.
-func (r *Record) Append(dst []byte) []byte {
-	dst = appendField(appendField(dst, r.Data), []byte(r.Blob))
-	for _, digest := range r.Code {
-		dst = appendField(dst, []byte(digest))
-	}
-	return dst
-}
+func (r *Record) Append(dst []byte) []byte { return codec.Append(dst, r) }
 
 // DecodeRecord decodes the result of Append, unless it exceeds a limit. Data aliases b.
-func DecodeRecord(b []byte) (r Record, err error) {
-	if r.Data, b, err = cutField(b); err != nil || len(r.Data) > MaxInlineRecord || len(b) > MaxRecordDigests {
-		return Record{}, ErrPayload
+func DecodeRecord(b []byte) (Record, error) { return codec.Decode[Record](b) }
+
+// FinishDecoding checks the limits of a record.
+func (r *Record) FinishDecoding() error {
+	if len(r.Data) > MaxInlineRecord || len(r.Blob)+textsSize(r.Code) > MaxRecordDigests {
+		return errors.New("the record of a function is too large")
 	}
-	digest, b, err := cutField(b)
-	for r.Blob = string(digest); len(b) > 0; r.Code = append(r.Code, string(digest)) {
-		digest, b, err = cutField(b)
-	}
-	return r, err
+	return nil
 }
 
 // Blobs returns the digests of all blobs that a record needs. None contains a space. r can be nil.

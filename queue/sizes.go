@@ -92,7 +92,7 @@ func (o *Outcome) Size() int {
 		n += o.State[i].Size()
 	}
 	if d := o.Defer; d != nil {
-		n += 32 + len(d.State) + 16*len(d.Wait) + textsSize(d.Signals)
+		n += 32 + len(d.State) + 17*len(d.Wait) + textsSize(d.Signals)
 	}
 	if r := o.Record; r != nil {
 		n += 32 + len(r.Data) + len(r.Blob) + textsSize(r.Code)

@@ -1,6 +1,6 @@
 package queue
 
-// View is a task as readers see it, finished or not.
+// View is a task as readers see it, finished or not. It is part of the stored record, except for the fields that are computed for readers.
 type View struct {
 	ID ID
 	// Client is the id that the client chose, or nil.
@@ -10,11 +10,11 @@ type View struct {
 	// Dead reports whether the task is dead-lettered, because its worker was
 	// lost too many times.
 	Dead bool
-	// ReplayedAs is the task that replayed this dead letter. ReplayOf is the
-	// dead letter that this task replays.
-	ReplayOf, ReplayedAs ID
+	// RetryOf is the failed task or dead letter that this task runs again.
+	// RetriedAs is the same link in the other direction.
+	RetryOf, RetriedAs ID
 	// Dismissed reports whether a person has dismissed the failure.
-	Dismissed bool
+	Dismissed bool `codec:"-"`
 	// Run is the run that the task belongs to. Cause is the task whose failure
 	// kept this one from running. Both may be zero.
 	Run, Cause       ID
@@ -44,22 +44,22 @@ type View struct {
 	// "runs". Tasks of a run can also wait for "upstream". Tasks of a workflow
 	// run can also wait for "decision", "answer", "sensor", "signal NAME", "quota tasks", "quota bytes",
 	// "turn of the run", "paused run" or "paused workflow".
-	WaitsFor string
+	WaitsFor string `codec:"-"`
 	// WaitsUntil is the time at which a deferred task continues at the latest, or 0.
-	WaitsUntil int64
+	WaitsUntil int64 `codec:"-"`
 	// Resumes counts how many times the task was deferred.
 	Resumes uint32
 	// Retries counts the retries of an unfinished task.
-	Retries uint32
+	Retries uint32 `codec:"-"`
 	// Decisions counts the leader's decisions about a workflow's node.
 	// ResultPending reports whether an attempt has succeeded and the leader
 	// must still evaluate its result.
-	Decisions     uint32
-	ResultPending bool
-	Signal        string // the signal that the task waits for
+	Decisions     uint32 `codec:"-"`
+	ResultPending bool   `codec:"-"`
+	Signal        string `codec:"-"` // the signal that the task waits for
 	// Progress is the last progress report of the current attempt, one JSON
 	// text. Only nodes that observe the attempt have it.
-	Progress []byte
+	Progress []byte `codec:"-"`
 }
 
 // WaitsForDecision is the value of [View.WaitsFor] for a workflow's node that

@@ -62,24 +62,24 @@ func EventOf(s queue.State) (state RunState, event string) {
 // Final reports whether the run has ended.
 func (s RunState) Final() bool { return s >= Success }
 
-// View is a run as readers see it, finished or not.
+// View is a run as readers see it, finished or not. It is part of the stored record of an ended run.
 type View struct {
 	ID         queue.ID
 	Namespace  string
 	Kind       string // "chain", "group" … for a canvas
 	State      RunState
-	Paused     bool
+	Paused     bool  `codec:"-"`
 	CreatedAt  int64 // machine time at which the run was accepted
 	FinishedAt int64 // machine time of the end, 0 if unfinished
 	RemovedAt  int64 // when the run and its tasks are deleted, 0 if unfinished
 	Meta       []byte
 	Nodes      uint32   // number of nodes
 	Tasks      uint32   // largest possible number of tasks
-	Open       uint32   // number of nodes that have not ended
+	Open       uint32   `codec:"-"` // number of nodes that have not ended
 	Cause      queue.ID // the task whose failure made the run fail, or zero
 	Error      *queue.Error
 	Parent     queue.ID // the task that started it, or zero
-	Modules    []string // "NAME@VERSION" of the code of an unfinished run
+	Modules    []string `codec:"-"` // "NAME@VERSION" of the code of an unfinished run
 	// The following fields are set for runs of workflows only.
 	Workflow string
 	Version  uint32
@@ -87,12 +87,12 @@ type View struct {
 	// BackfillRuns is the limit of concurrent runs in its backfill. It is set
 	// once the run has ended.
 	BackfillRuns uint32
-	LogicalDate  int64    // the time that the run is for
-	BeganAt      int64    // machine time of the start, 0 while it is queued
-	Late         bool     // it has missed its deadline
-	Note         string   // note that users can edit
-	GraphID      queue.ID // the id under which its graph is stored; zero for its own id
-	Clears       map[uint32]uint32
+	LogicalDate  int64             // the time that the run is for
+	BeganAt      int64             // machine time of the start, 0 while it is queued
+	Late         bool              // it has missed its deadline
+	Note         string            `codec:"-"` // note that users can edit
+	GraphID      queue.ID          // the id under which its graph is stored; zero for its own id
+	Clears       map[uint32]uint32 `codec:"-"`
 }
 
 // Result is the result of a successful run: a JSON text, or the digest of a

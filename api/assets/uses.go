@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -43,7 +44,7 @@ func (h *Handlers) knownAssets(namespace string) []wire.Asset {
 		if v.EventsSince == 0 {
 			continue
 		}
-		plan, _ := command.DecodeRunTemplate(v.RunTemplate) // it was valid when it was stored
+		plan, _ := codec.Decode[command.NewRun](v.RunTemplate) // it was valid when it was stored
 		for _, name := range plan.Assets {
 			of(name).Schedules = append(of(name).Schedules, v.Name)
 		}

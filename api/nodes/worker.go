@@ -130,7 +130,7 @@ func (h *Handlers) boundWorker(req *endpoint.Request) error {
 	if ask.Limit == nil {
 		return endpoint.FieldError("limit", `required: set how many attempts the worker can run at the same time, such as {"limit": 4}, or 0 for its --concurrency`)
 	}
-	return h.controlWorker(req, func(d *command.PutDocument) { d.Attributes.Slots = *ask.Limit })
+	return h.controlWorker(req, func(d *command.PutDocument) { d.Attributes.Concurrency = *ask.Limit })
 }
 
 // workerLimitTimeout limits the wait for a worker to apply its new limit. The

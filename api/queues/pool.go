@@ -29,7 +29,7 @@ func (h *Handlers) getPool(req *endpoint.Request) error {
 func (h *Handlers) sendPool(req *endpoint.Request, status int, namespace, name string, set *command.PutDocument) error {
 	v, ok := h.backend.Pool(namespace, name)
 	if set != nil {
-		v.Name, v.Slots = name, set.Attributes.Slots
+		v.Name, v.Slots = name, set.Attributes.PoolSlots
 	} else if !ok {
 		return submit.Refuse(wire.CodePoolNotFound, "no pool %q in namespace %q: create it with PUT /v1/pools/%s", name, namespace, name)
 	}
@@ -55,7 +55,7 @@ func (h *Handlers) putPool(req *endpoint.Request) error {
 	if _, ok := h.backend.Pool(req.Namespace, req.Name); !ok {
 		status = http.StatusCreated
 	}
-	set, err := req.Change(command.KindPool, req.Name, func(d *command.PutDocument) { d.Attributes.Slots = *ask.Slots })
+	set, err := req.Change(command.KindPool, req.Name, func(d *command.PutDocument) { d.Attributes.PoolSlots = *ask.Slots })
 	if err != nil {
 		return err
 	}

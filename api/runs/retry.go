@@ -84,7 +84,7 @@ func namedFailures(reader TaskReader, req *endpoint.Request, names []string) (id
 		if !ok || v.State != queue.Failure {
 			return nil, submit.Refuse(wire.CodeConflict, "task %s has not failed: leave it out", id)
 		}
-		if v.ReplayedAs.IsZero() && !slices.Contains(ids, id) {
+		if v.RetriedAs.IsZero() && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}

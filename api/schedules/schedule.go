@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -125,7 +126,7 @@ func (h *Handlers) triggerSchedule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	run, err := command.DecodeRunTemplate(v.RunTemplate)
+	run, err := codec.Decode[command.NewRun](v.RunTemplate)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 			return nil, false, err
 		}
 		for i := range page.Items {
-			if page.Items[i].ReplayedAs.IsZero() {
+			if page.Items[i].RetriedAs.IsZero() {
 				ids = append(ids, page.Items[i].ID)
 			}
 		}

@@ -85,11 +85,11 @@ func AppendView(b []byte, v *queue.View) []byte {
 	if v.Dismissed {
 		b = append(b, `,"dismissed":true`...)
 	}
-	if !v.ReplayOf.IsZero() {
-		b = endpoint.AppendOptional(b, `,"retry_of":`, v.ReplayOf.String())
+	if !v.RetryOf.IsZero() {
+		b = endpoint.AppendOptional(b, `,"retry_of":`, v.RetryOf.String())
 	}
-	if !v.ReplayedAs.IsZero() {
-		b = endpoint.AppendOptional(b, `,"retried_as":`, v.ReplayedAs.String())
+	if !v.RetriedAs.IsZero() {
+		b = endpoint.AppendOptional(b, `,"retried_as":`, v.RetriedAs.String())
 	}
 	return appendOptions(b, v)
 }

@@ -3,23 +3,24 @@ package command
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
-// batchFormat is the first byte of every log entry. Development builds have used 1.
-const batchFormat = 2
-
-// AppendBatch starts a log entry. t is the machine's time in Unix nanoseconds.
-// count is the number of AppendCommand calls that follow.
-func AppendBatch(dst []byte, t int64, count int) []byte {
-	dst = append(dst, batchFormat)
-	dst = binary.AppendVarint(dst, t)
-	return binary.AppendUvarint(dst, uint64(count))
+// logEntry is the format of a log entry. Each command is encoded on its own by the node that
+// proposes it, so a damaged one can be skipped without the others.
+type logEntry struct {
+	T        int64
+	Commands [][]byte
 }
 
-// AppendCommand appends an encoded command to a log entry.
-func AppendCommand(dst, cmd []byte) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(cmd)))
-	return append(dst, cmd...)
+// EncodeBatch returns a log entry with encoded commands. t is the machine's time in Unix nanoseconds.
+func EncodeBatch(t int64, commands ...[]byte) []byte {
+	size := 3 * binary.MaxVarintLen64
+	for _, c := range commands {
+		size += binary.MaxVarintLen32 + len(c)
+	}
+	return codec.Append(make([]byte, 0, size), &logEntry{T: t, Commands: commands})
 }
 
 // Batch is a decoded log entry. Its commands alias the entry.
@@ -39,7 +40,7 @@ func (e *CommandError) Error() string { return fmt.Sprintf("command %d: %v", e.P
 // Unwrap returns the decoder's error.
 func (e *CommandError) Unwrap() error { return e.Err }
 
-// DecodeBatch decodes a log entry. After an error that wraps ErrNewer or ErrOlder, the
+// DecodeBatch decodes a log entry. After an error that wraps ErrNewer, the
 // node must stop. A *CommandError names the command that failed.
 func DecodeBatch(b []byte) (Batch, error) {
 	return DecodeBatchWithout(b, func(int) bool { return false })
@@ -48,39 +49,21 @@ func DecodeBatch(b []byte) (Batch, error) {
 // DecodeBatchWithout works like DecodeBatch, but returns nil for the commands
 // that skip selects.
 func DecodeBatchWithout(b []byte, skip func(place int) bool) (Batch, error) {
-	r := &Reader{b: b}
-	switch f := r.Byte(); {
-	case f > batchFormat:
-		return Batch{}, fmt.Errorf("%w: entry format %d", ErrNewer, f)
-	case f == 0:
-		return Batch{}, fmt.Errorf("%w: entry format %d", ErrDamaged, f)
-	case f < batchFormat:
-		return Batch{}, ErrOlder
+	var entry logEntry
+	if err := decodeInto(b, &entry); err != nil {
+		return Batch{}, err
 	}
-	out := Batch{T: r.Int()}
-	n := r.Count(2)
-	out.Commands = make([]Command, 0, n)
-	var fault error
-	for i := range n {
-		raw := r.Bytes()
-		if r.bad {
-			break
-		}
+	batch := Batch{T: entry.T, Commands: make([]Command, len(entry.Commands))}
+	var first error
+	for i, raw := range entry.Commands {
 		if skip(i) {
-			out.Commands = append(out.Commands, nil)
 			continue
 		}
 		c, err := Decode(raw)
-		if err != nil && fault == nil {
-			fault = &CommandError{Place: i, Err: err}
+		if err != nil && first == nil {
+			first = &CommandError{Place: i, Err: err}
 		}
-		out.Commands = append(out.Commands, c)
+		batch.Commands[i] = c
 	}
-	if r.HasMore() {
-		r.Fail()
-	}
-	if err := r.Err("batch"); err != nil { // a damaged entry: none of its commands can be trusted
-		return Batch{}, err
-	}
-	return out, fault
+	return batch, first
 }

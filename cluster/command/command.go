@@ -3,48 +3,49 @@ package command
 import (
 	"errors"
 	"fmt"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
-// Command is an entry of the log that changes the state.
-type Command interface {
-	write(w *Writer)
-	read(r *Reader)
-}
+// Command is a request in the log that changes the state. It is a pointer to one of the structs in verbs.go.
+type Command interface{ isCommand() }
 
-// Encode encodes a command for AppendCommand. The shard comes first, so that a
-// node can route a command without decoding it.
-func Encode(shard uint16, c Command) []byte {
-	w := &Writer{b: make([]byte, 0, 256)}
-	w.Uint(uint64(shard))
-	w.Byte(byte(verbOf(c)))
-	c.write(w)
-	return w.b
+// ErrNewer reports a command that only a newer program knows. A server that
+// finds one in the log must stop, because its state would differ without the
+// command.
+var ErrNewer = errors.New("this program is older than the cluster's log")
+
+// Encode returns the verb of a command, followed by its fields.
+func Encode(c Command) []byte {
+	b := append(make([]byte, 0, 256), byte(verbOf(c)))
+	if a, ok := c.(*Authorized); ok {
+		return codec.Append(b, &encodedAuthorized{Token: a.Token, Digest: a.Digest, Command: Encode(a.Command)})
+	}
+	return codec.Append(b, c)
 }
 
 // Decode decodes the result of Encode. The command's byte slices alias b.
 func Decode(b []byte) (Command, error) {
-	r := &Reader{b: b}
-	r.Uint()
-	v := int(r.Byte())
-	if r.bad {
-		return nil, r.Err("envelope")
+	switch {
+	case len(b) == 0 || b[0] == 0:
+		return nil, fmt.Errorf("%w: a command has no verb", codec.ErrDamaged)
+	case int(b[0]) >= len(verbs):
+		return nil, fmt.Errorf("%w: verb %d", ErrNewer, b[0])
 	}
-	if v == 0 || v >= len(verbs) {
-		return nil, fmt.Errorf("%w: verb %d", ErrNewer, v)
+	c := verbs[b[0]].blank()
+	if a, ok := c.(*Authorized); ok {
+		return a, a.decode(b[1:])
 	}
-	c := verbs[v].blank()
-	c.read(r)
-	return c, r.Err(fmt.Sprintf("verb %d", v))
+	return c, decodeInto(b[1:], c)
 }
 
-// Shard returns the shard of an encoded command.
-func Shard(b []byte) (uint16, error) {
-	r := &Reader{b: b}
-	v := r.Uint()
-	if r.bad || v > 1<<16-1 {
-		return 0, fmt.Errorf("%w: shard", ErrDamaged)
+// decodeInto reports an unknown field as ErrNewer.
+func decodeInto(b []byte, v any) error {
+	err := codec.DecodeInto(b, v)
+	if errors.Is(err, codec.ErrUnknownField) {
+		return fmt.Errorf("%w: unknown field in %T", ErrNewer, v)
 	}
-	return uint16(v), nil
+	return err
 }
 
 // Errors of proposing a command, possibly wrapped.
@@ -71,14 +72,14 @@ func (t *TaskResult) Size() int {
 
 // Size returns an upper bound for the bytes of a run in a command.
 func (x *NewRun) Size() int {
-	return 64 + len(x.Kind) + len(x.Meta) + len(x.Part.Append(nil))
+	return 64 + len(x.Kind) + len(x.Meta) + len(codec.Encode(&x.Part))
 }
 
 // SizeOf returns the number of bytes of a command in a proposal.
-func SizeOf(c Command) int { return len(Encode(0, c)) + 4 }
+func SizeOf(c Command) int { return len(Encode(c)) + 4 }
 
 // Size returns the number of bytes of the document in the store.
 func (c *PutDocument) Size() int {
 	d := Document{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name, Digest: c.Digest, Attributes: c.Attributes, Workflow: c.Workflow}
-	return len(c.Body) + len(d.Append(nil))
+	return len(c.Body) + len(codec.Encode(&d))
 }

@@ -3,13 +3,12 @@ package command
 import (
 	"bytes"
 	"reflect"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/workflow"
 )
 
 // blanks returns an empty command of every type.
@@ -43,57 +42,19 @@ func TestCommands_surviveEncoding(t *testing.T) {
 		for _, c := range blanks() {
 			v := reflect.ValueOf(c).Elem()
 			fill(t, v)
-			if calls := v.FieldByName("Calls"); calls.IsValid() {
-				mend(calls.Addr().Interface().(*Calls))
-			}
-			switch c := c.(type) {
-			case *Submit:
-				for i := range c.Runs {
-					mendRun(&c.Runs[i])
-				}
-			case *Stage:
-				for i := range c.Runs {
-					mendRun(&c.Runs[i])
-				}
-			}
-			switch c := c.(type) {
-			case *Complete:
-				mendOutcomes(c)
-			case *Decide:
-				mendOutcome(&c.Outcome)
-				c.Outcome.Files, c.Outcome.Record = "", nil // only a worker reports these
-				mendHold(c.Suspend)
-			case *PutDocument:
-				mendFlow(c)
-			case *PutWorkflow:
-				mendFlow(&c.Workflow)
-				if c.Schedule != nil {
-					mendFlow(c.Schedule)
-				}
-			case *PutModule:
-				mendFlow(&c.Module)
-				for _, list := range [][]PutDocument{c.Workflows, c.Schedules} {
-					for i := range list {
-						mendFlow(&list[i])
-					}
-				}
-			}
-			raw := Encode(7, c)
-			if shard, err := Shard(raw); err != nil || shard != 7 {
-				t.Fatalf("shard %d, %v", shard, err)
-			}
+			raw := Encode(c)
 			got, err := Decode(raw)
 			if err != nil {
 				t.Fatalf("%T: %v", c, err)
 			}
-			if !bytes.Equal(raw, Encode(7, got)) {
+			if !bytes.Equal(raw, Encode(got)) {
 				t.Fatalf("%T: %+v became %+v", c, c, got)
 			}
 			normal(v)
 			normal(reflect.ValueOf(got).Elem())
 			for i := range v.NumField() {
 				if want, got := v.Field(i).Interface(), reflect.ValueOf(got).Elem().Field(i).Interface(); !reflect.DeepEqual(want, got) {
-					t.Fatalf("%T: %s was %+v and is decoded as %+v: its methods write and read must encode the field", c, v.Type().Field(i).Name, want, got)
+					t.Fatalf("%T: %s was %+v and is decoded as %+v", c, v.Type().Field(i).Name, want, got)
 				}
 			}
 		}
@@ -107,11 +68,7 @@ func fill(t *rapid.T, v reflect.Value) {
 		for i := range v.NumField() {
 			fill(t, v.Field(i))
 		}
-		if e, ok := reflect.TypeAssert[*queue.Error](v.Addr()); ok && e.Reason.Code != "" {
-			e.Message = e.Reason.String()
-		} else if ok {
-			e.Reason.Details = ""
-		}
+		mend(v.Addr().Interface())
 	case reflect.Pointer:
 		if rapid.Bool().Draw(t, "set") {
 			v.Set(reflect.New(v.Type().Elem()))
@@ -148,104 +105,27 @@ func fill(t *rapid.T, v reflect.Value) {
 	}
 }
 
-// mend makes references to specs valid, and removes fields that are not
-// encoded.
-func mend(c *Calls) {
-	if len(c.Specs) == 0 {
-		c.List = nil
-	}
-	for i := range c.List {
-		call := &c.List[i]
-		call.Spec %= uint32(len(c.Specs))
-		if call.FairnessKey == "" && call.UniqueKey == "" && call.ConcurrencyKey == "" {
-			call.ConcurrencyLimit = 0
-		}
-		if call.Debounce.Key == "" {
-			call.Debounce = Debounce{}
-		}
-		if call.Throttle.Key == "" {
-			call.Throttle = Throttle{}
-		}
-	}
-}
-
-// mendRun removes the fields that a node of its kind does not have.
-func mendRun(x *NewRun) {
-	x.Workflow, x.Assets = "", nil // only in run templates
-	p := &x.Part
-	for i := range p.Nodes {
-		n := &p.Nodes[i]
-		n.Kind %= 3
-		slices.Sort(n.Ups)
-		if n.Kind == workflow.Join || len(p.Specs) == 0 {
-			n.Kind, n.Call = workflow.Join, Call{}
+// mend makes a random struct valid.
+func mend(v any) {
+	switch v := v.(type) {
+	case *queue.Error:
+		if v.Reason.Code == "" {
+			v.Reason.Details = ""
 		} else {
-			n.Listed, n.First = 0, 0
-			n.Call.ID = queue.ID{}
-			calls := Calls{Specs: p.Specs, List: []Call{n.Call}}
-			mend(&calls)
-			n.Call = calls.List[0]
+			v.Message = v.Reason.String()
 		}
-		if n.Kind != workflow.Map {
-			n.Size, n.Chunk = 0, 0
+	case *queue.Outcome:
+		v.OK = v.Error == nil
+	case *Calls:
+		v.Specs = append(v.Specs, queue.Spec{})
+		for i := range v.List {
+			v.List[i].Spec %= uint32(len(v.Specs))
 		}
-	}
-}
-
-func mendHold(h *Suspend) {
-	if h == nil {
-		return
-	}
-	if h.OnTimeout != nil {
-		mendOutcome(h.OnTimeout)
-		h.OnTimeout.Files, h.OnTimeout.Record = "", nil // only a worker reports these
-	}
-	for i := range h.Runs {
-		mendRun(&h.Runs[i])
-	}
-	for i := range h.Starts {
-		h.Starts[i].Alone = false // child runs cannot have it
-	}
-}
-
-func mendFlow(c *PutDocument) {
-	if c.Workflow == nil {
-		c.Graph, c.Stage, c.Parts = nil, queue.ID{}, 0
-	}
-	if c.Workflow == nil && len(c.Attributes.FullNames) > 0 {
-		c.Kind = KindModule
-	} else {
-		c.Attributes.FullNames, c.Attributes.Parts = nil, nil // only modules have them
-	}
-	if c.Kind != KindModule && !c.Attributes.Token.SignIn && c.Attributes.Owner != "" {
-		c.Kind = KindBackfill
-	} else {
-		c.Attributes.Owner = "" // only backfills have one
-	}
-	if c.Kind != KindModule && c.Attributes.Token.SignIn {
-		c.Kind = KindToken
-	} else {
-		c.Attributes.Token = TokenAttributes{} // only tokens have them
-	}
-	if c.Graph != nil {
-		x := NewRun{Part: *c.Graph}
-		mendRun(&x)
-		*c.Graph = x.Part
-	}
-}
-
-func mendOutcomes(c *Complete) {
-	for i := range c.Results {
-		mendOutcome(&c.Results[i].Outcome)
-		for n := range c.Results[i].Runs {
-			mendRun(&c.Results[i].Runs[n])
+	case *GraphPart:
+		v.Specs = append(v.Specs, queue.Spec{})
+		for i := range v.Nodes {
+			v.Nodes[i].Call.Spec %= uint32(len(v.Specs))
 		}
-	}
-}
-
-func mendOutcome(o *queue.Outcome) {
-	if o.OK = o.OK || o.Error == nil; o.OK {
-		o.Error = nil
 	}
 }
 
@@ -272,37 +152,37 @@ func normal(v reflect.Value) {
 }
 
 func FuzzDecodeBatch(f *testing.F) {
-	b := AppendBatch(nil, 5, 2)
-	b = AppendCommand(b, Encode(0, &Submit{Namespace: "n", Calls: Calls{
-		Specs: []queue.Spec{queue.DefaultSpec("n", "m", "t")}, List: []Call{{Payload: []byte("p"), UniqueKey: "u"}}}}))
-	b = AppendCommand(b, Encode(0, &Complete{Results: []TaskResult{{Outcome: queue.Outcome{OK: true, Result: []byte("1")}}}}))
-	f.Add(b)
+	submit := &Submit{Namespace: "n", Calls: Calls{
+		Specs: []queue.Spec{queue.DefaultSpec("n", "m", "t")}, List: []Call{{Payload: []byte("p"), UniqueKey: "u"}}}}
+	complete := &Complete{Results: []TaskResult{{Outcome: queue.Outcome{OK: true, Result: []byte("1")}}}}
+	f.Add(EncodeBatch(5, Encode(submit), Encode(complete)))
 	for _, c := range blanks() {
-		f.Add(AppendCommand(AppendBatch(nil, 1, 1), Encode(0, c)))
+		f.Add(EncodeBatch(1, Encode(c)))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		batch, err := DecodeBatch(raw)
 		if err != nil {
 			return
 		}
-		again := AppendBatch(nil, batch.T, len(batch.Commands))
+		var encoded [][]byte
 		for _, c := range batch.Commands {
-			again = AppendCommand(again, Encode(0, c))
+			encoded = append(encoded, Encode(c))
 		}
-		if _, err := DecodeBatch(again); err != nil {
-			t.Fatalf("what was read cannot be read again: %v", err)
+		again := EncodeBatch(batch.T, encoded...)
+		if !bytes.Equal(again, raw) {
+			t.Fatalf("%x and %x are the same entry", raw, again)
 		}
 	})
 }
 
 func FuzzDecodeResult(f *testing.F) {
-	f.Add((&Result{Code: CodeDuplicate, IDs: []queue.ID{{1}}, Refused: []uint32{1}}).Append(nil))
+	f.Add(codec.Encode(&Result{Code: CodeDuplicate, IDs: []queue.ID{{1}}, Refused: []uint32{1}}))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		r, err := DecodeResult(raw)
+		r, err := codec.Decode[Result](raw)
 		if err != nil {
 			return
 		}
-		if again, err := DecodeResult(r.Append(nil)); err != nil || !reflect.DeepEqual(r, again) {
+		if again, err := codec.Decode[Result](codec.Encode(&r)); err != nil || !reflect.DeepEqual(r, again) {
 			t.Fatalf("%+v became %+v, %v", r, again, err)
 		}
 	})
@@ -310,8 +190,13 @@ func FuzzDecodeResult(f *testing.F) {
 
 func TestDecode_refusesInvalidCommands(t *testing.T) {
 	for name, raw := range map[string][]byte{
-		"nested twice": Encode(0, &Authorized{Command: blankAuthorized()}),
-		"empty":        {}, "unknown verb": {0, 200}, "shard only": {0}, "cut short": Encode(0, &Revoke{Namespace: "n"})[:5],
+		"nested twice": Encode(&Authorized{Command: blankAuthorized()}),
+		"empty":        {}, "unknown verb": {200, 0}, "verb only": {1}, "cut short": Encode(&Revoke{Namespace: "n"})[:3],
+		"trailer":           append(Encode(&Continue{}), 0),
+		"call without spec": Encode(&Submit{Calls: Calls{List: []Call{{}}}}),
+		"node without spec": Encode(&PutDocument{Graph: &GraphPart{Nodes: []GraphNode{{}}}}),
+		"large record":      Encode(&SaveRecord{Record: queue.Record{Data: make([]byte, queue.MaxInlineRecord+1)}}),
+		"unknown limits":    Encode(&PutDocument{Kind: KindNamespace, Body: []byte{0x40, 1}}),
 	} {
 		if _, err := Decode(raw); err == nil {
 			t.Errorf("%s was accepted", name)

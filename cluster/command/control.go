@@ -1,6 +1,9 @@
 package command
 
-import "github.com/windrow-dev/windrow/queue"
+import (
+	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/queue"
+)
 
 // Revoke revokes a waiting task. With Terminate it also stops a running one.
 type Revoke struct {
@@ -35,6 +38,16 @@ type PutDocument struct {
 	Parts    uint32
 }
 
+// FinishDecoding checks the body of a namespace. Otherwise a server that does not know one of
+// its quotas would go on with the default limits.
+func (c *PutDocument) FinishDecoding() error {
+	if c.Kind != KindNamespace || len(c.Body) == 0 {
+		return nil
+	}
+	_, err := codec.Decode[Namespace](c.Body)
+	return err
+}
+
 // NoVersion is the IfVersion of a command that expects no document with its name.
 const NoVersion = 1<<32 - 1
 
@@ -56,100 +69,12 @@ type Purge struct {
 // SetVersion raises the machine version, once all servers support it.
 type SetVersion struct{ Version uint32 }
 
-func (c *Revoke) write(w *Writer) {
-	w.String(c.Namespace)
-	w.ID(c.ID)
-	w.Bool(c.Terminate)
-	c.Idem.write(w)
-}
-
-func (c *Revoke) read(r *Reader) {
-	c.Namespace, c.ID, c.Terminate = r.String(), r.ID(), r.Bool()
-	c.Idem = readIdem(r)
-}
-
-func (c *PutDocument) write(w *Writer) {
-	w.String(c.Kind)
-	w.String(c.Namespace)
-	w.String(c.Name)
-	w.String(c.Digest)
-	w.Bytes(c.Body)
-	w.Uint(uint64(c.IfVersion))
-	w.Strings(c.Blobs)
-	c.Attributes.write(w)
-	c.Idem.write(w)
-	c.Attributes.writeOwn(w, c.Kind)
-	if c.Workflow == nil {
-		return
-	}
-	c.Workflow.write(w)
-	w.Bool(c.Graph != nil)
-	if c.Graph != nil {
-		c.Graph.write(w)
-	}
-	w.ID(c.Stage)
-	w.Uint(uint64(c.Parts))
-}
-
-func (c *PutDocument) read(r *Reader) {
-	c.Kind, c.Namespace, c.Name, c.Digest = r.String(), r.String(), r.String(), r.String()
-	c.Body, c.IfVersion, c.Blobs = r.Bytes(), r.Uint32(), r.Strings()
-	c.Attributes.read(r)
-	c.Idem = readIdem(r)
-	c.Attributes.readOwn(r, c.Kind)
-	if !r.HasMore() {
-		return
-	}
-	c.Workflow = &WorkflowOptions{}
-	c.Workflow.read(r)
-	if r.Bool() {
-		c.Graph = &GraphPart{}
-		c.Graph.read(r)
-	}
-	c.Stage, c.Parts = r.ID(), r.Uint32()
-}
-
-func (c *DeleteDocument) write(w *Writer) {
-	w.String(c.Kind)
-	w.String(c.Namespace)
-	w.String(c.Name)
-	w.Uint(uint64(c.Version))
-}
-
-func (c *DeleteDocument) read(r *Reader) {
-	c.Kind, c.Namespace, c.Name, c.Version = r.String(), r.String(), r.String(), r.Uint32()
-}
-
-func (c *Purge) write(w *Writer) {
-	w.String(c.Namespace)
-	w.String(c.Queue)
-	c.Idem.write(w)
-}
-
-func (c *Purge) read(r *Reader) {
-	c.Namespace, c.Queue = r.String(), r.String()
-	c.Idem = readIdem(r)
-}
-
-func (c *SetVersion) write(w *Writer) { w.Uint(uint64(c.Version)) }
-func (c *SetVersion) read(r *Reader)  { c.Version = r.Uint32() }
-
 // RevokeMany revokes several tasks. The result lists the indexes of tasks that
 // no longer exist. It has at most MaxSubmit ids.
 type RevokeMany struct {
 	Namespace string
 	IDs       []queue.ID
 	Terminate bool
-}
-
-func (c *RevokeMany) write(w *Writer) {
-	w.String(c.Namespace)
-	w.Bool(c.Terminate)
-	w.IDs(c.IDs)
-}
-
-func (c *RevokeMany) read(r *Reader) {
-	c.Namespace, c.Terminate, c.IDs = r.String(), r.Bool(), r.IDs()
 }
 
 // RunAction is a control action on runs.
@@ -170,18 +95,6 @@ type ControlRun struct {
 	Idem      *Idempotency
 }
 
-func (c *ControlRun) write(w *Writer) {
-	w.String(c.Namespace)
-	w.ID(c.ID)
-	w.Byte(byte(c.Action))
-	c.Idem.write(w)
-}
-
-func (c *ControlRun) read(r *Reader) {
-	c.Namespace, c.ID, c.Action = r.String(), r.ID(), RunAction(r.Byte())
-	c.Idem = readIdem(r)
-}
-
 // SizeBlobs records the sizes of blobs that namespaces reference, so that they
 // count towards QuotaBytes. The state machine itself sees only their digests.
 // Blobs that are no longer referenced are ignored.
@@ -196,19 +109,6 @@ type BlobSize struct {
 // MaxBlobSizes is the limit of sizes in one command.
 const MaxBlobSizes = 500
 
-func (c *SizeBlobs) write(w *Writer) {
-	w.Uint(uint64(len(c.Blobs)))
-	for i := range c.Blobs {
-		w.String(c.Blobs[i].Namespace)
-		w.String(c.Blobs[i].Digest)
-		w.Int(c.Blobs[i].Size)
-	}
-}
-
-func (c *SizeBlobs) read(r *Reader) {
-	c.Blobs = readList(r, 3, func() BlobSize { return BlobSize{Namespace: r.String(), Digest: r.String(), Size: r.Int()} })
-}
-
 // AppendAudit appends entries to the audit log. The proposer writes their text, and limits its
 // length.
 type AppendAudit struct{ Entries [][]byte }
@@ -218,11 +118,3 @@ const (
 	MaxAuditEntries = 200
 	MaxAuditEntry   = 4 << 10 // bytes
 )
-
-func (c *AppendAudit) write(w *Writer) {
-	writeList(w, c.Entries, w.Bytes)
-}
-
-func (c *AppendAudit) read(r *Reader) {
-	c.Entries = readList(r, 1, r.Bytes)
-}

@@ -35,41 +35,9 @@ const DeleteStep = 10_000
 // Steps returns the number of commands that are needed to delete a run.
 func (r *FinishedRun) Steps() uint32 { return r.Tasks/DeleteStep + 1 }
 
-func (c *DeleteFinished) write(w *Writer) {
-	w.String(c.Namespace)
-	w.Uint(uint64(len(c.Tasks)))
-	for i := range c.Tasks {
-		w.ID(c.Tasks[i].ID)
-		w.Uint(uint64(c.Tasks[i].Attempts))
-	}
-	w.Uint(uint64(len(c.Runs)))
-	for i := range c.Runs {
-		r := &c.Runs[i]
-		w.ID(r.ID)
-		w.Uint(uint64(r.Tasks))
-		w.Uint(uint64(r.Step))
-		w.Bool(r.Workflow)
-	}
-}
-
-func (c *DeleteFinished) read(r *Reader) {
-	c.Namespace = r.String()
-	c.Tasks = readList(r, 17, func() FinishedTask { return FinishedTask{ID: r.ID(), Attempts: r.Uint32()} })
-	c.Runs = readList(r, 19, func() FinishedRun {
-		return FinishedRun{ID: r.ID(), Tasks: r.Uint32(), Step: r.Uint32(), Workflow: r.Bool()}
-	})
-}
-
 // DismissFailures marks failures as needing no attention. The proposer has checked that they belong
 // to its namespace. A command has at most MaxSubmit ids.
 type DismissFailures struct {
 	Namespace string
 	IDs       []queue.ID // of failed tasks, and of runs that have exceeded their timeout
 }
-
-func (c *DismissFailures) write(w *Writer) {
-	w.String(c.Namespace)
-	w.IDs(c.IDs)
-}
-
-func (c *DismissFailures) read(r *Reader) { c.Namespace, c.IDs = r.String(), r.IDs() }

@@ -24,39 +24,3 @@ type RestartTask struct {
 	ID        queue.ID
 	Idem      *Idempotency
 }
-
-func (c *SaveRecord) write(w *Writer) {
-	w.ID(c.ID)
-	w.Fence(c.Fence)
-	w.Bytes(c.Record.Append(nil))
-}
-
-func (c *SaveRecord) read(r *Reader) { c.ID, c.Fence, c.Record = r.ID(), r.Fence(), *readRecord(r) }
-
-func readRecord(r *Reader) *queue.Record {
-	record, err := queue.DecodeRecord(r.Bytes())
-	if err != nil {
-		r.Fail()
-	}
-	return &record
-}
-
-func (c *SignalTask) write(w *Writer) {
-	w.String(c.Namespace)
-	w.ID(c.ID)
-	w.String(c.Name)
-	w.Bytes(c.Value)
-	c.Idem.write(w)
-}
-
-func (c *SignalTask) read(r *Reader) {
-	c.Namespace, c.ID, c.Name, c.Value, c.Idem = r.String(), r.ID(), r.String(), r.Bytes(), readIdem(r)
-}
-
-func (c *RestartTask) write(w *Writer) {
-	w.String(c.Namespace)
-	w.ID(c.ID)
-	c.Idem.write(w)
-}
-
-func (c *RestartTask) read(r *Reader) { c.Namespace, c.ID, c.Idem = r.String(), r.ID(), readIdem(r) }

@@ -1,9 +1,11 @@
 package command
 
+import "github.com/windrow-dev/windrow/internal/codec"
+
 // Quota is a kind of resource that is limited for each namespace.
 type Quota uint8
 
-// Quotas. Their numbers are stored.
+// Quotas. Their numbers are stored. A new one is a new field of Namespace, and needs a case in Since.
 const (
 	QuotaTasks           Quota = iota // unfinished tasks, and all tasks of unfinished runs
 	QuotaRunning                      // concurrent attempts
@@ -74,36 +76,14 @@ func (l *Limits) Of(q Quota) int64 {
 }
 
 // Body encodes the document's body.
-func (n *Namespace) Body() []byte {
-	w := &Writer{}
-	w.String(n.Description)
-	w.Uint(uint64(len(n.Limits)))
-	for _, v := range n.Limits {
-		w.Int(v)
-	}
-	if len(n.Network) > 0 || n.NodeIdentity {
-		w.Strings(n.Network)
-		w.Bool(n.NodeIdentity)
-	}
-	return w.b
-}
+func (n *Namespace) Body() []byte { return codec.Encode(n) }
 
-// NamespaceOf decodes a body. It returns the defaults if the body is damaged.
-// It ignores quotas that this version does not know.
+// NamespaceOf decodes a body. It returns the defaults if the body is empty or damaged.
 func NamespaceOf(body []byte) Namespace {
-	r := &Reader{b: body}
-	n := Namespace{Description: r.String()}
-	for i := range r.Count(1) {
-		if v := r.Int(); i < len(n.Limits) {
-			n.Limits[i] = v
-		}
-	}
-	if r.HasMore() {
-		n.Access = Access{Network: r.Strings(), NodeIdentity: r.Bool()}
-	}
-	if r.Err("namespace") != nil {
+	if len(body) == 0 {
 		return Namespace{}
 	}
+	n, _ := codec.Decode[Namespace](body)
 	return n
 }
 

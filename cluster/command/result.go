@@ -50,7 +50,7 @@ type Result struct {
 	Code   Code
 	Detail string // for people
 	// Reason is the cause of a refusal by the machine, which may store it. It is not encoded.
-	Reason queue.Reason
+	Reason queue.Reason `codec:"-"`
 	// Replayed reports that the idempotency key was known. IDs are those of the
 	// first request.
 	Replayed bool
@@ -103,27 +103,4 @@ func (x *Result) Because(err error) *Result {
 // AsError returns a refusal as the error of a task or a schedule.
 func (x *Result) AsError() *queue.Error {
 	return &queue.Error{Type: string(x.Code), Message: x.Detail, Reason: x.Reason}
-}
-
-// Append appends the encoded result to dst. It is returned to the node that
-// proposed the command.
-func (x *Result) Append(dst []byte) []byte {
-	w := &Writer{b: dst}
-	w.String(string(x.Code))
-	w.String(x.Detail)
-	w.Bool(x.Replayed)
-	w.IDs(x.IDs)
-	w.Fence(x.Session)
-	w.Uint(uint64(x.Version))
-	w.Bool(x.Created)
-	w.Numbers(x.Refused)
-	return w.b
-}
-
-// DecodeResult decodes the result of Append.
-func DecodeResult(b []byte) (Result, error) {
-	r := &Reader{b: b}
-	x := Result{Code: Code(r.String()), Detail: r.String(), Replayed: r.Bool(), IDs: r.IDs()}
-	x.Session, x.Version, x.Created, x.Refused = r.Fence(), r.Uint32(), r.Bool(), r.Numbers()
-	return x, r.Err("result")
 }

@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -32,13 +33,13 @@ func TestSize_isAnUpperBound(t *testing.T) {
 			o.Error = &queue.Error{Type: string(bytes("type")), Message: string(bytes("message")), Trace: string(bytes("trace")), ExitCode: -1 << 31,
 				After: number.Draw(rt, "after")}
 		}
-		if n := len(AppendOutcome(nil, &o)); n > o.Size() {
+		if n := len(codec.Encode(&o)); n > o.Size() {
 			rt.Fatalf("an outcome of %d bytes says %d", n, o.Size())
 		}
 		r := TaskResult{Fence: queue.Fence{Index: 1<<64 - 1, Ord: 1<<32 - 1}, Outcome: o, Blobs: []string{string(bytes("digest"))},
 			Runs: []NewRun{{Kind: "workflow", TTL: number.Draw(rt, "ttl"), Meta: bytes("meta")}}}
 		c := &Complete{Results: []TaskResult{r}}
-		if n := len(Encode(0, c)) - len(Encode(0, &Complete{})); n > r.Size() {
+		if n := len(Encode(c)) - len(Encode(&Complete{})); n > r.Size() {
 			rt.Fatalf("a result of %d bytes says %d", n, r.Size())
 		}
 	})

@@ -1,5 +1,11 @@
 package command
 
+import (
+	"fmt"
+
+	"github.com/windrow-dev/windrow/internal/codec"
+)
+
 // TokenAttributes holds what the state machine knows about a token. It is zero for the
 // administrator's token.
 type TokenAttributes struct {
@@ -13,24 +19,9 @@ type TokenAttributes struct {
 	CreatorPerson string
 }
 
-func (t *TokenAttributes) write(w *Writer) {
-	w.String(t.Name)
-	w.Strings(t.Namespaces)
-	w.Bool(t.SignIn)
-	w.String(t.Creator)
-	w.String(t.CreatorPerson)
-}
-
-func (t *TokenAttributes) read(r *Reader) {
-	t.Name, t.Namespaces, t.SignIn, t.Creator, t.CreatorPerson = r.String(), r.Strings(), r.Bool(), r.String(), r.String()
-}
-
 // RevokeToken deletes a token with all that it has created, directly or through others. For a
 // sign-in, these are the tokens that its person has created. DeleteDocument leaves them.
 type RevokeToken struct{ ID string }
-
-func (c *RevokeToken) write(w *Writer) { w.String(c.ID) }
-func (c *RevokeToken) read(r *Reader)  { c.ID = r.String() }
 
 // Authorized is a command that a token has sent. It is refused if the token was revoked or replaced
 // after the API had accepted the request.
@@ -42,20 +33,24 @@ type Authorized struct {
 	Command Command // of another type
 }
 
-func (c *Authorized) write(w *Writer) {
-	w.String(c.Token)
-	w.String(c.Digest)
-	w.Byte(byte(verbOf(c.Command)))
-	c.Command.write(w)
+// encodedAuthorized is the format of Authorized, because the codec has no interfaces.
+type encodedAuthorized struct {
+	Token, Digest string
+	Command       []byte
 }
 
-func (c *Authorized) read(r *Reader) {
-	c.Token, c.Digest = r.String(), r.String()
-	v := verb(r.Byte())
-	if v == 0 || int(v) >= len(verbs) || v == verbOf(c) {
-		r.Fail()
-		return
+func (c *Authorized) decode(b []byte) error {
+	var encoded encodedAuthorized
+	if err := decodeInto(b, &encoded); err != nil {
+		return err
 	}
-	c.Command = verbs[v].blank()
-	c.Command.read(r)
+	if len(encoded.Command) > 0 && verb(encoded.Command[0]) == verbOf(c) {
+		return fmt.Errorf("%w: an Authorized command contains another one", codec.ErrDamaged)
+	}
+	inner, err := Decode(encoded.Command)
+	if err != nil {
+		return err
+	}
+	*c = Authorized{Token: encoded.Token, Digest: encoded.Digest, Command: inner}
+	return nil
 }

@@ -69,6 +69,51 @@ var verbs = [...]struct {
 	44: {blank[RestartTask], true, FirstVersion},
 }
 
+func (*Submit) isCommand()              {}
+func (*Stage) isCommand()               {}
+func (*SubmitStaged) isCommand()        {}
+func (*Continue) isCommand()            {}
+func (*OpenSession) isCommand()         {}
+func (*EndSession) isCommand()          {}
+func (*MarkSessionSilent) isCommand()   {}
+func (*SetLimit) isCommand()            {}
+func (*Complete) isCommand()            {}
+func (*HandBack) isCommand()            {}
+func (*Revoke) isCommand()              {}
+func (*PutDocument) isCommand()         {}
+func (*DeleteDocument) isCommand()      {}
+func (*Purge) isCommand()               {}
+func (*SetVersion) isCommand()          {}
+func (*ControlRun) isCommand()          {}
+func (*Decide) isCommand()              {}
+func (*Fire) isCommand()                {}
+func (*ControlSchedule) isCommand()     {}
+func (*RecordDeliveries) isCommand()    {}
+func (*PingWebhook) isCommand()         {}
+func (*RevokeMany) isCommand()          {}
+func (*RequestNextTick) isCommand()     {}
+func (*SetNextTick) isCommand()         {}
+func (*StartRun) isCommand()            {}
+func (*ClearNodes) isCommand()          {}
+func (*Answer) isCommand()              {}
+func (*ControlWorkflowRuns) isCommand() {}
+func (*RecordAssetEvent) isCommand()    {}
+func (*SaveTaskCheckpoint) isCommand()  {}
+func (*NoteRun) isCommand()             {}
+func (*DeleteFinished) isCommand()      {}
+func (*SizeBlobs) isCommand()           {}
+func (*PutModule) isCommand()           {}
+func (*PutWorkflow) isCommand()         {}
+func (*ChangeState) isCommand()         {}
+func (*AppendAudit) isCommand()         {}
+func (*Reencrypt) isCommand()           {}
+func (*RevokeToken) isCommand()         {}
+func (*Authorized) isCommand()          {}
+func (*DismissFailures) isCommand()     {}
+func (*SaveRecord) isCommand()          {}
+func (*SignalTask) isCommand()          {}
+func (*RestartTask) isCommand()         {}
+
 func blankAuthorized() Command { return &Authorized{Command: &Continue{}} }
 
 func blank[T any, C interface {
@@ -97,13 +142,11 @@ func verbOf(c Command) verb {
 	return v
 }
 
-// FirstVersion is the first version of the state machine. Lower numbers belong to development
-// builds, whose data is refused.
+// FirstVersion is the first version of the state machine.
 const FirstVersion = 3
 
 // Since returns the first machine version that supports a command. During an upgrade, an older
-// server would stop at an unknown command, and apply one with an unknown field differently. So a
-// new field needs a case here.
+// server would stop at an unknown command or field. So a new field needs a case here.
 func Since(c Command) uint32 {
 	since := verbs[verbOf(c)].since
 	if a, ok := c.(*Authorized); ok {

@@ -18,16 +18,6 @@ type HookFilter struct {
 	Queues []string
 }
 
-func (f *HookFilter) write(w *Writer) {
-	w.Strings(f.Events)
-	w.String(f.Tasks)
-	w.Strings(f.Queues)
-}
-
-func (f *HookFilter) read(r *Reader) {
-	f.Events, f.Tasks, f.Queues = r.Strings(), r.String(), r.Strings()
-}
-
 // Webhook is the body of a webhook's document as JSON. It holds the settings
 // that the leader needs for deliveries, and those that readers see.
 type Webhook struct {
@@ -131,73 +121,6 @@ type OutboxSlot struct {
 	Seq   uint64
 	Tries uint32
 	Done  bool
-}
-
-func (c *RecordDeliveries) write(w *Writer) {
-	w.String(c.Namespace)
-	w.String(c.Name)
-	w.Uint(uint64(len(c.Attempts)))
-	for i := range c.Attempts {
-		c.Attempts[i].write(w)
-	}
-	w.String(c.Disable)
-	w.Uint(uint64(c.Version))
-}
-
-func (c *RecordDeliveries) read(r *Reader) {
-	c.Namespace, c.Name = r.String(), r.String()
-	if n := r.Count(10); n > 0 {
-		c.Attempts = make([]DeliveryAttempt, n)
-		for i := range c.Attempts {
-			c.Attempts[i].read(r)
-		}
-	}
-	c.Disable, c.Version = r.String(), r.Uint32()
-}
-
-func (a *DeliveryAttempt) write(w *Writer) {
-	w.Uint(a.Seq)
-	w.Uint(a.Index)
-	w.Uint(uint64(a.N))
-	w.String(a.Type)
-	w.Uint(uint64(a.Attempt))
-	w.Byte(byte(a.End))
-	w.Int(a.At)
-	w.Int(a.Took)
-	w.Uint(uint64(a.Status))
-	w.String(a.Error)
-}
-
-func (a *DeliveryAttempt) read(r *Reader) {
-	a.Seq, a.Index, a.N, a.Type = r.Uint(), r.Uint(), r.Uint32(), r.String()
-	a.Attempt, a.End, a.At, a.Took = r.Uint32(), DeliveryOutcome(r.Byte()), r.Int(), r.Int()
-	a.Status, a.Error = r.Uint32(), r.String()
-}
-
-// Append appends the encoded attempt to dst, in the format of stored records.
-func (a *DeliveryAttempt) Append(dst []byte) []byte {
-	w := &Writer{b: dst}
-	a.write(w)
-	return w.b
-}
-
-// DecodeDeliveryAttempt decodes the result of Append.
-func DecodeDeliveryAttempt(b []byte) (DeliveryAttempt, error) {
-	r := &Reader{b: b}
-	var a DeliveryAttempt
-	a.read(r)
-	return a, r.Err("attempt to deliver")
-}
-
-func (c *PingWebhook) write(w *Writer) {
-	w.String(c.Namespace)
-	w.String(c.Name)
-	c.Idem.write(w)
-}
-
-func (c *PingWebhook) read(r *Reader) {
-	c.Namespace, c.Name = r.String(), r.String()
-	c.Idem = readIdem(r)
 }
 
 // SecretPrefix is the prefix of secrets in the format of Standard Webhooks.

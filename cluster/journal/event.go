@@ -5,9 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
-	"github.com/windrow-dev/windrow/queue"
 )
 
 // ID is the place of an event: the index of its log entry and its number in the
@@ -41,96 +39,17 @@ type Event struct {
 	entry.Transition
 }
 
-// Flags of an encoded transition.
-const (
-	moveInRun = 1 << iota
-	moveRun
-	moveSchedule
-	moveShadow
-	moveSubject
-)
-
 // batch holds the events of one log entry, as a segment stores them.
 type batch struct {
-	index uint64
-	time  int64
-	moves []entry.Transition
-}
-
-func (b *batch) append(dst []byte) []byte {
-	w := command.NewWriter(dst)
-	w.Uint(b.index)
-	w.Int(b.time)
-	w.Uint(uint64(len(b.moves)))
-	for i := range b.moves {
-		m := &b.moves[i]
-		w.ID(m.ID)
-		w.String(m.Namespace)
-		w.String(m.Queue)
-		w.String(m.Task)
-		w.Byte(byte(m.To))
-		w.Uint(uint64(m.Attempt))
-		w.String(m.Error)
-		var flags byte
-		if m.InRun {
-			flags |= moveInRun
-		}
-		if m.Run {
-			flags |= moveRun
-		}
-		if m.Schedule != 0 {
-			flags |= moveSchedule
-		}
-		if m.Shadow != "" {
-			flags |= moveShadow
-		}
-		if m.Subject != "" {
-			flags |= moveSubject
-		}
-		w.Byte(flags)
-		if m.Shadow != "" {
-			w.String(m.Shadow)
-		}
-		if m.Schedule != 0 {
-			w.Byte(byte(m.Schedule))
-		}
-		if m.Subject != "" {
-			w.String(m.Subject)
-		}
-	}
-	return w.Done()
-}
-
-func decodeBatch(raw []byte) (batch, error) {
-	r := command.NewReader(raw)
-	b := batch{index: r.Uint(), time: r.Int()}
-	b.moves = make([]entry.Transition, r.Count(22))
-	for i := range b.moves {
-		m := &b.moves[i]
-		m.ID, m.Namespace, m.Queue, m.Task = r.ID(), r.String(), r.String(), r.String()
-		m.To, m.Attempt, m.Error = queue.State(r.Byte()), r.Uint32(), r.String()
-		flags := r.Byte()
-		m.InRun, m.Run = flags&moveInRun != 0, flags&moveRun != 0
-		if flags&moveShadow != 0 {
-			m.Shadow = r.String()
-		}
-		if flags&moveSchedule != 0 {
-			m.Schedule = entry.ScheduleEvent(r.Byte())
-		}
-		if flags&moveSubject != 0 {
-			m.Subject = r.String()
-		}
-	}
-	if r.HasMore() {
-		r.Fail()
-	}
-	return b, r.Err("batch of events")
+	Index       uint64
+	Time        int64
+	Transitions []entry.Transition
 }
 
 // each calls fn for the events after an id, until fn returns false.
 func (b *batch) each(after ID, fn func(*Event) bool) bool {
-	for n := range b.moves {
-		e := Event{ID: ID{b.index, uint32(n)}, Time: b.time, Transition: b.moves[n]}
+	for n := range b.Transitions {
+		e := Event{ID: ID{b.Index, uint32(n)}, Time: b.Time, Transition: b.Transitions[n]}
 		if e.ID.after(after) && !fn(&e) {
 			return false
 		}

@@ -21,6 +21,7 @@ import (
 	"sync"
 
 	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Options configures a journal. Zero values select the defaults.
@@ -172,7 +173,7 @@ func (j *Journal) Checkpoint() {
 	index := j.seen
 	j.mu.Unlock()
 	if mark {
-		j.in <- batch{index: index}
+		j.in <- batch{Index: index}
 	}
 	j.Flush()
 }
@@ -256,7 +257,7 @@ func (j *Journal) write() {
 		j.mu.Lock()
 		j.pending -= len(list)
 		if err != nil {
-			j.floor = ID{Index: list[len(list)-1].index, N: lastOf}
+			j.floor = ID{Index: list[len(list)-1].Index, N: lastOf}
 		}
 		j.idle.Broadcast()
 		j.wake()
@@ -279,7 +280,7 @@ func (j *Journal) put(list []batch) error {
 	j.buf = j.buf[:0]
 	var raw []byte
 	for i := range list {
-		raw = list[i].append(raw[:0])
+		raw = codec.Append(raw[:0], &list[i])
 		j.buf = appendFramed(j.buf, raw)
 	}
 	if _, err := j.file.WriteAt(j.buf, s.size); err != nil {
@@ -291,7 +292,7 @@ func (j *Journal) put(list []batch) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s.size += int64(len(j.buf))
-	s.last = list[len(list)-1].index
+	s.last = list[len(list)-1].Index
 	j.last = s.last
 	return nil
 }
@@ -305,7 +306,7 @@ func (j *Journal) current(b *batch) (*segment, error) {
 		return j.segments[n-1], nil
 	}
 	j.mu.Unlock()
-	f, err := os.OpenFile(segmentPath(j.opt.Dir, b.index), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(segmentPath(j.opt.Dir, b.Index), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -313,11 +314,11 @@ func (j *Journal) current(b *batch) (*segment, error) {
 		_ = j.file.Close()
 	}
 	j.file = f
-	s := &segment{path: f.Name(), first: b.index, last: b.index, begun: b.time}
+	s := &segment{path: f.Name(), first: b.Index, last: b.Index, begun: b.Time}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.segments = append(j.segments, s)
-	return s, j.retire(b.time)
+	return s, j.retire(b.Time)
 }
 
 // retire deletes the oldest segments if the age or size limit is exceeded. The

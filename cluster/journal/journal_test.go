@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -255,13 +256,13 @@ func TestNewNodeKilledEarly(t *testing.T) {
 }
 
 func FuzzDecodeBatch(f *testing.F) {
-	f.Add((&batch{1, 2, moves(1, 3)}).append(nil))
+	f.Add(codec.Encode(&batch{1, 2, moves(1, 3)}))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		b, err := decodeBatch(raw)
+		b, err := codec.Decode[batch](raw)
 		if err != nil {
 			return
 		}
-		if _, err := decodeBatch(b.append(nil)); err != nil {
+		if _, err := codec.Decode[batch](codec.Encode(&b)); err != nil {
 			t.Fatalf("what was read cannot be read again: %v", err)
 		}
 	})

@@ -28,7 +28,7 @@ func (r *reader) step(fn func(*Event) error) (more bool, changed <-chan struct{}
 			r.after = e.ID
 			return failed == nil
 		})
-		if whole := (ID{b.index, lastOf}); failed == nil && whole.after(r.after) {
+		if whole := (ID{b.Index, lastOf}); failed == nil && whole.after(r.after) {
 			r.after = whole
 		}
 		return failed == nil

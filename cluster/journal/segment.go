@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // A segment is a file of batches, named after the index of its first batch.
@@ -86,15 +88,15 @@ func openSegment(path string) (*segment, error) {
 		}
 		var b batch
 		if err == nil {
-			b, err = decodeBatch(raw)
+			b, err = codec.Decode[batch](raw)
 		}
 		if err != nil {
 			return s, f.Truncate(s.size)
 		}
 		if s.size == 0 {
-			s.first, s.begun = b.index, b.time
+			s.first, s.begun = b.Index, b.Time
 		}
-		s.last = b.index
+		s.last = b.Index
 		s.size += int64(8 + len(raw))
 	}
 }
@@ -116,11 +118,11 @@ func headOf(path string) (*segment, error) {
 	if err != nil { // unreadable
 		return &segment{path: path}, nil
 	}
-	b, err := decodeBatch(raw)
+	b, err := codec.Decode[batch](raw)
 	if err != nil {
 		return &segment{path: path}, nil
 	}
-	return &segment{path: path, first: b.index, last: b.index, begun: b.time, size: info.Size()}, nil
+	return &segment{path: path, first: b.Index, last: b.Index, begun: b.Time, size: info.Size()}, nil
 }
 
 // read calls fn for each batch of a segment, starting at an offset. It returns
@@ -140,7 +142,7 @@ func (s *segment) read(from int64, fn func(*batch) bool) (int64, error) {
 		if err != nil { // the end, or a batch that is being written
 			return from, nil
 		}
-		b, err := decodeBatch(raw)
+		b, err := codec.Decode[batch](raw)
 		if err != nil {
 			return from, fmt.Errorf("%s: %w", s.path, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/decide"
 )
@@ -23,7 +24,7 @@ func (f *flows) waitFor(name, flow, rule string, overlap command.Overlap) {
 		Meta: []byte(`{"workflow":"` + flow + `","type":"scheduled","params":{"n":9007199254740993}}`), Assets: r.Names()}
 	body := `{"workflow":"` + flow + `","assets":` + rule + `}`
 	f.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: name, Digest: body, Body: []byte(body),
-		Attributes: command.Attributes{Overlap: overlap, RunTemplate: plan.Append(nil)}})
+		Attributes: command.Attributes{Overlap: overlap, RunTemplate: codec.Encode(&plan)}})
 }
 
 func (f *flows) tell(asset, extra string) {

@@ -66,7 +66,7 @@ func (r *runs) fault() error {
 }
 
 func (r *runs) Awaits(task queue.ID) ([]queue.ID, error) {
-	raw, ok := r.get(keys.Resume(0, task))
+	raw, ok := r.get(keys.Resume(task))
 	if !ok {
 		return nil, errors.New("no resume point")
 	}
@@ -75,13 +75,13 @@ func (r *runs) Awaits(task queue.ID) ([]queue.ID, error) {
 }
 
 func (r *runs) Run(_ string, id queue.ID) (workflow.View, bool, error) {
-	raw, ok := r.get(keys.EndedRun(0, id))
+	raw, ok := r.get(keys.EndedRun(id))
 	if !ok {
 		return workflow.View{}, false, nil
 	}
 	v, err := state.DecodeRun(raw)
 	if !v.Cause.IsZero() {
-		if raw, ok := r.get(keys.Finished(0, v.Cause)); ok {
+		if raw, ok := r.get(keys.Finished(v.Cause)); ok {
 			t, _, _ := state.DecodeTask(raw)
 			v.Error = t.Error
 		}
@@ -90,10 +90,10 @@ func (r *runs) Run(_ string, id queue.ID) (workflow.View, bool, error) {
 }
 
 func (r *runs) RunResult(_ string, id queue.ID) (workflow.Result, error) {
-	raw, _ := r.get(keys.Finished(0, id.Plus(1)))
+	raw, _ := r.get(keys.Finished(id.Plus(1)))
 	_, result, err := state.DecodeTask(raw)
 	if result == nil {
-		result, _ = r.get(keys.Result(0, id.Plus(1)))
+		result, _ = r.get(keys.Result(id.Plus(1)))
 	}
 	switch {
 	case bytes.HasPrefix(result, []byte(`"xxx`)): // as if the result were a list that was stored as a blob

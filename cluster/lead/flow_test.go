@@ -22,6 +22,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -109,10 +110,11 @@ func (f *flows) Propose(ctx context.Context, cmds ...command.Command) ([]command
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	b := command.AppendBatch(nil, now(), len(cmds))
+	var encoded [][]byte
 	for _, c := range cmds {
-		b = command.AppendCommand(b, command.Encode(0, c))
+		encoded = append(encoded, command.Encode(c))
 	}
+	b := command.EncodeBatch(now(), encoded...)
 	if len(b) > queue.MaxProposal {
 		return nil, errors.New("too large for the log")
 	}
@@ -172,7 +174,7 @@ func (f *flows) put(name string, steps ...step) {
 		at[s.name] = uint32(i)
 		p.Nodes = append(p.Nodes, n)
 	}
-	f.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: name, Digest: fmt.Sprint(sha256.Sum256(p.Append(nil))),
+	f.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: name, Digest: fmt.Sprint(sha256.Sum256(codec.Encode(p))),
 		Body: []byte("{}"), Graph: p,
 		Workflow: &command.WorkflowOptions{Plan: f.runID(), TTL: 3600e9, Leaves: true}})
 }

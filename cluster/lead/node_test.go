@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/dag"
@@ -242,7 +243,7 @@ func TestChildRun_hasItsOwnInterval(t *testing.T) {
 	plan := command.NewRun{Kind: command.KindWorkflow, Workflow: "daily", Meta: []byte(`{"workflow":"daily"}`)}
 	body := []byte(`{"workflow":"daily","cron":"0 0 * * *"}`)
 	f.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "daily", Digest: "1", Body: body,
-		Attributes: command.Attributes{RunTemplate: plan.Append(nil)}})
+		Attributes: command.Attributes{RunTemplate: codec.Encode(&plan)}})
 	f.put("outer", step{name: "run", rules: `{"workflow":{"name":"daily"}}`})
 	for given, want := range map[string]string{
 		"": "2026-04-03T00:00:00Z 2026-04-04T00:00:00Z",

@@ -46,9 +46,9 @@ func (r *records) Delete(k []byte) {
 	delete(r.m, string(k))
 }
 
-func (r *records) Expire(uint16, int64, queue.ID, uint32) {}
+func (r *records) Expire(int64, queue.ID, uint32) {}
 
-func (r *records) ExpireRun(uint16, int64, queue.ID, uint32) {}
+func (r *records) ExpireRun(int64, queue.ID, uint32) {}
 
 func (r *records) get(k []byte) ([]byte, bool) {
 	r.mu.Lock()
@@ -69,7 +69,7 @@ func (r *records) Payload(id queue.ID) ([]byte, bool, error) {
 			return nil, false, err
 		}
 	}
-	if v, ok := r.get(keys.Input(0, id)); ok {
+	if v, ok := r.get(keys.Input(id)); ok {
 		return v, false, nil
 	}
 	return (&queue.Payload{}).Append(nil), false, nil // the task of a run: the rig does not read its part of the graph
@@ -101,7 +101,7 @@ type cluster struct {
 func newCluster(t testing.TB) *cluster {
 	c := &cluster{t: t, records: &records{m: map[string][]byte{}}, commit: 300 * time.Microsecond}
 	c.runs.records = c.records
-	c.machine = state.New(0, c.records)
+	c.machine = state.New(c.records)
 	if _, err := c.Propose(context.Background(), &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod",
 		Digest: "sha256:00", Body: []byte("{}"), Attributes: command.Attributes{Tasks: []string{"main"}}}); err != nil {
 		t.Fatal(err)
@@ -160,11 +160,12 @@ func (c *cluster) Propose(ctx context.Context, cmds ...command.Command) ([]comma
 			return isolated(len(cmds)), nil
 		}
 	}
-	b := command.AppendBatch(nil, now(), len(cmds))
+	var encoded [][]byte
 	for _, x := range cmds {
-		b = command.AppendCommand(b, command.Encode(0, x))
+		encoded = append(encoded, command.Encode(x))
 		c.entries = append(c.entries, fmt.Sprintf("%T", x))
 	}
+	b := command.EncodeBatch(now(), encoded...)
 	if len(b) > queue.MaxProposal {
 		return nil, errors.New("too large for the log")
 	}
@@ -225,7 +226,7 @@ func taskID(n int) queue.ID {
 
 // ended returns the final state of a task, if it has ended.
 func (c *cluster) ended(id queue.ID) (queue.View, string, bool) {
-	b, ok := c.records.get(keys.Finished(0, id))
+	b, ok := c.records.get(keys.Finished(id))
 	if !ok {
 		return queue.View{}, "", false
 	}

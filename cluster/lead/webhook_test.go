@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/webhook"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -38,17 +39,17 @@ func (c *cluster) Webhook(namespace, name string) (w command.Webhook, version ui
 
 // Outgoing implements webhook.Outboxes.
 func (c *cluster) Outgoing(namespace, name string, seq uint64) (outbox.Event, bool, error) {
-	b, ok := c.records.get(outbox.EventKey(0, namespace, name, seq))
+	b, ok := c.records.get(outbox.EventKey(namespace, name, seq))
 	if !ok {
 		return outbox.Event{}, false, nil
 	}
-	o, err := outbox.DecodeEvent(b)
+	o, err := codec.Decode[outbox.Event](b)
 	return o, true, err
 }
 
 // Labels implements webhook.Outboxes.
 func (c *cluster) Labels(e *outbox.Event) (labels map[string]string, err error) {
-	raw, _ := c.records.get(keys.Input(0, e.ID))
+	raw, _ := c.records.get(keys.Input(e.ID))
 	p, err := queue.DecodePayload(raw)
 	if err != nil || p.Labels == nil {
 		return nil, err

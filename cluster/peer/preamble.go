@@ -19,8 +19,8 @@ const (
 // first version is used. Without TLS, both ends prove the peer secret with the
 // second one.
 const (
-	protocol       = 1
-	protocolSecret = 2
+	protocol       = 3
+	protocolSecret = 4
 )
 
 // Answers of the listener to a preamble.

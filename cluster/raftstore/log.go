@@ -15,7 +15,7 @@ import (
 
 // Log wraps the log on disk. It keeps the newest entries in memory, up to
 // a limit in bytes. It counts the written bytes, which triggers snapshots. And
-// it refuses to delete entries whose effects the shard has not stored durably.
+// it refuses to delete entries whose effects the state machine has not stored durably.
 type Log struct {
 	raft.LogStore
 	// Dispensable returns an error unless everything up to an entry is stored
@@ -278,8 +278,8 @@ func (s *Log) Trailing(last uint64, bytes int64) uint64 {
 }
 
 // LastCommand returns the newest entry at or below index that reaches the
-// shard, or applied if there is none after it. Raft's own entries never reach
-// the shard, so waiting for them would never end.
+// state machine, or applied if there is none after it. Raft's own entries never reach
+// the state machine, so waiting for them would never end.
 func (s *Log) LastCommand(index, applied uint64) (uint64, error) {
 	for i := index; i > applied; i-- {
 		var l raft.Log

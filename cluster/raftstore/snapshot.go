@@ -18,8 +18,8 @@ import (
 	"github.com/windrow-dev/windrow/internal/durable"
 )
 
-// Shard is the state of which snapshots are taken. cluster.Shard describes the methods.
-type Shard interface {
+// StateMachine is the state of which snapshots are taken. cluster.StateMachine describes the methods.
+type StateMachine interface {
 	AppliedIndex() uint64
 	DurableIndex() uint64
 	Checkpoint(ctx context.Context) error
@@ -34,10 +34,10 @@ type SnapshotMeta struct {
 	Term               uint64             `json:"term"`
 	Configuration      raft.Configuration `json:"configuration"`
 	ConfigurationIndex uint64             `json:"configuration_index"`
-	// ShardIndex is the index that the shard must have at least. Otherwise the
+	// StateIndex is the index that the state machine must have at least. Otherwise the
 	// log before Index cannot be deleted.
-	ShardIndex uint64 `json:"shard_index"`
-	// File is a received snapshot that the shard has not restored yet.
+	StateIndex uint64 `json:"state_index"`
+	// File is a received snapshot that the state machine has not restored yet.
 	File string `json:"file,omitempty"`
 }
 
@@ -49,14 +49,14 @@ func (m *SnapshotMeta) raft(size int64) *raft.SnapshotMeta {
 }
 
 // Snapshots implements raft.SnapshotStore without copies of the state: the
-// shard itself is the snapshot. A file is written only to send a snapshot to a
-// follower. Its state may be newer than the snapshot's index, because a shard
+// state machine itself is the snapshot. A file is written only to send a snapshot to a
+// follower. Its state may be newer than the snapshot's index, because a state machine
 // skips entries that it already has. A received snapshot is first written to a
-// file, which is deleted once the shard has restored it.
+// file, which is deleted once the state machine has restored it.
 type Snapshots struct {
 	ctx   context.Context // cancels writing when the node closes
 	dir   string
-	shard Shard
+	state StateMachine
 
 	mu   sync.Mutex
 	meta *SnapshotMeta // nil if there is none
@@ -65,11 +65,11 @@ type Snapshots struct {
 const metaName = "snapshot.json"
 
 // OpenSnapshots opens a folder of snapshots, and creates it if necessary.
-func OpenSnapshots(ctx context.Context, dir string, shard Shard) (*Snapshots, error) {
+func OpenSnapshots(ctx context.Context, dir string, state StateMachine) (*Snapshots, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create snapshot directory: %w", err)
 	}
-	s := &Snapshots{ctx: ctx, dir: dir, shard: shard}
+	s := &Snapshots{ctx: ctx, dir: dir, state: state}
 	b, err := os.ReadFile(filepath.Join(dir, metaName))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -102,7 +102,7 @@ func (s *Snapshots) sweep() error {
 }
 
 // Recover completes a restore that a crash has interrupted. It returns an error
-// if the shard lacks entries that the log no longer has.
+// if the state machine lacks entries that the log no longer has.
 func (s *Snapshots) Recover() error {
 	if s.meta == nil {
 		return nil
@@ -113,19 +113,19 @@ func (s *Snapshots) Recover() error {
 			return fmt.Errorf("open received snapshot: %w", err)
 		}
 		defer f.Close()
-		if err := s.shard.Restore(bufio.NewReaderSize(f, 1<<20)); err != nil {
+		if err := s.state.Restore(bufio.NewReaderSize(f, 1<<20)); err != nil {
 			return fmt.Errorf("restore received snapshot: %w", err)
 		}
-		return s.Restored(s.shard.AppliedIndex())
+		return s.Restored(s.state.AppliedIndex())
 	}
-	if have := s.shard.AppliedIndex(); have < s.meta.ShardIndex {
+	if have := s.state.AppliedIndex(); have < s.meta.StateIndex {
 		return fmt.Errorf("the store contains entries up to %d, but the log starts after %d: "+
-			"the store's directory was lost or replaced; %s", have, s.meta.ShardIndex, folder.DamagedAdvice)
+			"the store's directory was lost or replaced; %s", have, s.meta.StateIndex, folder.DamagedAdvice)
 	}
 	return nil
 }
 
-// Restored records that the shard contains the newest snapshot.
+// Restored records that the state machine contains the newest snapshot.
 func (s *Snapshots) Restored(index uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +134,7 @@ func (s *Snapshots) Restored(index uint64) error {
 	}
 	next := *s.meta
 	file := next.File
-	next.File, next.ShardIndex = "", index
+	next.File, next.StateIndex = "", index
 	if err := s.commit(&next); err != nil {
 		return err
 	}
@@ -154,13 +154,13 @@ func (s *Snapshots) commit(meta *SnapshotMeta) error {
 	return nil
 }
 
-// Begin makes the shard's state the node's snapshot, as if the log had produced
+// Begin makes the state the node's snapshot, as if the log had produced
 // it.
 func (s *Snapshots) Begin(index, term uint64, servers raft.Configuration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.commit(&SnapshotMeta{
-		ID: fmt.Sprintf("%d-%d-begin", term, index), Index: index, Term: term, ShardIndex: index,
+		ID: fmt.Sprintf("%d-%d-begin", term, index), Index: index, Term: term, StateIndex: index,
 		Configuration: servers, ConfigurationIndex: 1,
 	})
 }
@@ -176,19 +176,19 @@ func (s *Snapshots) Newest() (SnapshotMeta, bool) {
 	return *s.meta, true
 }
 
-// Checkpoint makes the sink a local snapshot, once the shard has stored everything up to index durably.
+// Checkpoint makes the sink a local snapshot, once the state machine has stored everything up to index durably.
 func (s *Snapshots) Checkpoint(sink raft.SnapshotSink, index uint64) error {
 	own, ok := sink.(*snapshotSink)
 	if !ok {
 		return fmt.Errorf("unexpected snapshot sink %T", sink)
 	}
-	if err := s.shard.Checkpoint(s.ctx); err != nil {
+	if err := s.state.Checkpoint(s.ctx); err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
-	if durable := s.shard.DurableIndex(); durable < index {
+	if durable := s.state.DurableIndex(); durable < index {
 		return fmt.Errorf("checkpoint contains entries up to %d instead of %d", durable, index)
 	}
-	own.meta.ShardIndex = index
+	own.meta.StateIndex = index
 	own.local = true
 	return nil
 }
@@ -219,7 +219,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 		return nil, nil, fmt.Errorf("open snapshot %s: deleted", id)
 	}
 	if m.File == "" {
-		return m.raft(0), &LazySnapshot{store: s, atLeast: m.ShardIndex}, nil
+		return m.raft(0), &LazySnapshot{store: s, atLeast: m.StateIndex}, nil
 	}
 	f, err := os.Open(filepath.Join(s.dir, m.File))
 	if err != nil {
@@ -261,7 +261,7 @@ func (z *LazySnapshot) Prepare() (int64, error) {
 
 func (z *LazySnapshot) fill(f *os.File) error {
 	w := bufio.NewWriterSize(f, 1<<20)
-	index, _, err := z.store.shard.WriteSnapshot(z.store.ctx, w)
+	index, _, err := z.store.state.WriteSnapshot(z.store.ctx, w)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func TestAssetEvents_endAtADeletedEvent(t *testing.T) {
 	}
 	s := r.Store()
 	s.Begin()
-	s.Delete(asset.EventKey(r.opt.Shard, name, asset.Place(1)))
+	s.Delete(asset.EventKey(name, asset.Place(1)))
 	s.Applied(r.AppliedIndex()+1, 1, 0)
 	if events, err := r.AssetEvents(name, 10); err != nil || len(events) != 1 || events[0].Number != 2 {
 		t.Errorf("got %+v, %v", events, err)

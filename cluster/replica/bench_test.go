@@ -21,7 +21,7 @@ func BenchmarkOverview(b *testing.B) {
 	index := uint64(0)
 	do := func(c command.Command) command.Result {
 		index++
-		return r.Apply(index, 1, command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, c)))[0]
+		return r.Apply(index, 1, command.EncodeBatch(1e18, command.Encode(c)))[0]
 	}
 	do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
 		Attributes: command.Attributes{Tasks: []string{"main"}}})

@@ -31,11 +31,11 @@ func (r *Replica) Failures(ctx context.Context, f queue.FailureFilter, take func
 
 func (r reader) failures(ctx context.Context, f queue.FailureFilter, take func(*queue.FailedTask) bool) (next queue.ID, err error) {
 	s := failureScan{r: r, f: &f, now: r.machine.Now(), runs: map[queue.ID]failedRun{}}
-	zero := keys.Failure(r.opt.Shard, queue.ID{})
+	zero := keys.Failure(queue.ID{})
 	prefix := zero[:len(zero)-len(queue.ID{})]
 	var from []byte
 	if !f.Before.IsZero() {
-		from = keys.Failure(r.opt.Shard, f.Before)
+		from = keys.Failure(f.Before)
 	}
 	var marks queue.FailedTask // the records of a retry and of a dismissal come before that of their task
 	var bad error
@@ -159,28 +159,28 @@ func replacement(r reader, v *workflow.View) failedRun {
 // addRetry sets the task that ran a failed one again, and whether its failure was dismissed. For an item, that is the
 // new task of its map. runs is a cache for the items of a list.
 func (r reader) addRetry(v *queue.View, runs *map[queue.ID]failedRun) (err error) {
-	if v.State != queue.Failure || !v.ReplayedAs.IsZero() {
+	if v.State != queue.Failure || !v.RetriedAs.IsZero() {
 		return nil
 	}
-	if v.ReplayedAs, err = r.retriedAs(v.ID); err != nil {
+	if v.RetriedAs, err = r.retriedAs(v.ID); err != nil {
 		return err
 	}
-	if v.ReplayedAs.IsZero() && !v.Run.IsZero() {
+	if v.RetriedAs.IsZero() && !v.Run.IsZero() {
 		if *runs == nil {
 			*runs = map[queue.ID]failedRun{}
 		}
 		if run := (&failureScan{r: r, runs: *runs}).run(v.Run, 0); run.replaces(v.ID) {
-			v.ReplayedAs = run.by
+			v.RetriedAs = run.by
 		}
 	}
-	mark, err := r.get(keys.Dismissed(r.opt.Shard, v.ID))
+	mark, err := r.get(keys.Dismissed(v.ID))
 	v.Dismissed = mark != nil
 	return err
 }
 
 // retriedAs returns the task that ran a failed one again, or zero.
 func (r reader) retriedAs(id queue.ID) (as queue.ID, err error) {
-	raw, err := r.get(keys.Retried(r.opt.Shard, id))
+	raw, err := r.get(keys.Retried(id))
 	copy(as[:], raw)
 	return as, err
 }

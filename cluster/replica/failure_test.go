@@ -35,7 +35,7 @@ func (r *rig) fail(n int) {
 func TestTasks_findsFailuresByTheirRecords(t *testing.T) {
 	r := newRig(t)
 	r.fail(30)
-	retry := command.Call{ID: failedID(500), Replays: failedID(7), Payload: (&queue.Payload{}).Append(nil)}
+	retry := command.Call{ID: failedID(500), RetryOf: failedID(7), Payload: (&queue.Payload{}).Append(nil)}
 	r.do(&command.Submit{Namespace: "default",
 		Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{retry}}})
 	cause := queue.CauseOf("mod.main", "http", "customer 99 timed out")
@@ -61,8 +61,8 @@ func TestTasks_findsFailuresByTheirRecords(t *testing.T) {
 					t.Errorf("%s: task %s is on two pages", name, v.ID)
 				}
 				found[v.ID] = true
-				if retried := v.ID == failedID(7); retried != !v.ReplayedAs.IsZero() {
-					t.Errorf("%s: task %s was retried as %s", name, v.ID, v.ReplayedAs)
+				if retried := v.ID == failedID(7); retried != !v.RetriedAs.IsZero() {
+					t.Errorf("%s: task %s was retried as %s", name, v.ID, v.RetriedAs)
 				}
 			}
 			if next.IsZero() {

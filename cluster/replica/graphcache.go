@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -41,11 +42,11 @@ func (r reader) part(plan queue.ID, n int) (*command.GraphPart, error) {
 	if p != nil {
 		return p, nil
 	}
-	raw, err := r.store.Get(keys.Graph(r.opt.Shard, plan, uint32(n)))
+	raw, err := r.store.Get(keys.Graph(plan, uint32(n)))
 	if err != nil {
 		return nil, fmt.Errorf("part %d of graph %s: %w", n, plan, err)
 	}
-	made, err := command.DecodeGraphPart(raw)
+	made, err := codec.Decode[command.GraphPart](raw)
 	if err != nil {
 		return nil, fmt.Errorf("part %d of graph %s: %w", n, plan, err)
 	}
@@ -75,7 +76,7 @@ func (r reader) graph(run queue.ID) (state.RunGraph, error) {
 	var raw []byte
 	err := r.atOneIndex(func(r reader) (err error) {
 		if g, live = r.machine.RunGraph(run); !live {
-			raw, err = r.get(keys.EndedRun(r.opt.Shard, run))
+			raw, err = r.get(keys.EndedRun(run))
 		}
 		return err
 	})
@@ -113,9 +114,9 @@ func (r reader) planGraph(plan queue.ID) (state.RunGraph, error) {
 	}
 	var parts []command.GraphPart
 	var bad error
-	err := r.store.Scan(keys.GraphPrefix(r.opt.Shard, plan), nil, false, func(_, v []byte) bool {
+	err := r.store.Scan(keys.GraphPrefix(plan), nil, false, func(_, v []byte) bool {
 		var p command.GraphPart
-		if p, bad = command.DecodeGraphPart(append([]byte(nil), v...)); bad != nil {
+		if p, bad = codec.Decode[command.GraphPart](append([]byte(nil), v...)); bad != nil {
 			return false
 		}
 		parts = append(parts, p)

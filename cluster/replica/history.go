@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/audit"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -76,12 +77,12 @@ func (p *periods) minuteAt(at int64) (*history.Table, error) {
 	if at == p.minute.Start {
 		return p.minute, nil
 	}
-	return p.stored(stats.MinuteKey(p.r.opt.Shard, at), at)
+	return p.stored(stats.MinuteKey(at), at)
 }
 
 func (p *periods) hourAt(at int64) (*history.Table, error) {
 	if at != p.hour.Start {
-		return p.stored(stats.HourKey(p.r.opt.Shard, at), at)
+		return p.stored(stats.HourKey(at), at)
 	}
 	whole := history.NewTable(at)
 	whole.Merge(p.hour)
@@ -111,11 +112,11 @@ func (r *Replica) AssetEvents(name workflow.AssetName, limit int) (events []work
 		a, _ := r.machine.Asset(name)
 		events = nil
 		for n := a.Events; n > 0 && len(events) < limit; n-- {
-			raw, err := r.get(asset.EventKey(r.opt.Shard, name, asset.Place(n)))
+			raw, err := r.get(asset.EventKey(name, asset.Place(n)))
 			if err != nil || raw == nil {
 				return err
 			}
-			e, err := asset.DecodeEvent(slices.Clone(raw))
+			e, err := codec.Decode[workflow.AssetEvent](slices.Clone(raw))
 			if err != nil {
 				return err
 			}
@@ -138,7 +139,7 @@ func (r *Replica) Audit(before uint64, take func(number uint64, hash, text []byt
 			return nil
 		}
 		var bad error
-		err := r.store.Scan(keys.Prefix(r.opt.Shard, keys.KindAudit), audit.Key(r.opt.Shard, before), true, func(k, v []byte) bool {
+		err := r.store.Scan(keys.Prefix(keys.KindAudit), audit.Key(before), true, func(k, v []byte) bool {
 			number, hash, text, err := audit.Decode(bytes.Clone(k), v)
 			if err != nil {
 				bad = err

@@ -12,7 +12,7 @@ import (
 func (r *rig) at(now int64, c command.Command) command.Result {
 	r.t.Helper()
 	r.index++
-	return r.Apply(r.index, 1, command.AppendCommand(command.AppendBatch(nil, now, 1), command.Encode(0, c)))[0]
+	return r.Apply(r.index, 1, command.EncodeBatch(now, command.Encode(c)))[0]
 }
 
 // TestHistory_joinsMinutesAndHours submits and revokes a task every minute for three hours.

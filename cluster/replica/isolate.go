@@ -166,7 +166,7 @@ func (r *Replica) Isolated() []IsolatedEntry {
 	return list
 }
 
-// Skips implements cluster.Shard.
+// Skips implements cluster.StateMachine.
 func (r *Replica) Skips(from uint64) json.RawMessage {
 	x, skips := r.isolated, map[uint64]state.Isolation{}
 	for _, e := range r.Isolated() { // the machine lacks those after its checkpoint if it has just started
@@ -183,7 +183,7 @@ func (r *Replica) Skips(from uint64) json.RawMessage {
 	return b
 }
 
-// Follow implements cluster.Shard.
+// Follow implements cluster.StateMachine.
 func (r *Replica) Follow(term uint64, skips ...json.RawMessage) (err error) {
 	x, stored := r.isolated, r.DurableIndex()
 	x.mu.Lock()

@@ -67,10 +67,11 @@ func (s *server) crash() {
 
 func (s *server) entry(cmds ...command.Command) []command.Result {
 	s.t.Helper()
-	b := command.AppendBatch(nil, 1e18+int64(len(s.log)), len(cmds))
+	var encoded [][]byte
 	for _, c := range cmds {
-		b = command.AppendCommand(b, command.Encode(0, c))
+		encoded = append(encoded, command.Encode(c))
 	}
+	b := command.EncodeBatch(1e18+int64(len(s.log)), encoded...)
 	return s.raw(b)
 }
 
@@ -79,14 +80,17 @@ func (s *server) raw(entry []byte) []command.Result {
 	return s.Apply(uint64(len(s.log)), 1, entry)
 }
 
-// records returns all keys and values of the shard.
+// records returns all keys and values of the state machine.
 func (s *server) records() string {
 	s.t.Helper()
 	if err := s.Checkpoint(s.t.Context()); err != nil {
 		s.t.Fatal(err)
 	}
 	var b strings.Builder
-	err := s.Store().Scan([]byte{0, 0}, nil, false, func(k, v []byte) bool {
+	err := s.Store().Scan(nil, nil, false, func(k, v []byte) bool {
+		if store.IsOwn(k) {
+			return true
+		}
 		b.Write(k)
 		b.WriteString("=")
 		b.Write(v)
@@ -123,10 +127,7 @@ var faults = map[string]func(*server) []command.Result{
 		return s.entry(variable("a"), variable(tooLong), variable("b"))
 	},
 	"while a command is decoded": func(s *server) []command.Result {
-		b := command.AppendBatch(nil, 1e18, 3)
-		b = command.AppendCommand(b, command.Encode(0, variable("a")))
-		b = command.AppendCommand(b, command.Encode(0, variable("bad"))[:4])
-		return s.raw(command.AppendCommand(b, command.Encode(0, variable("b"))))
+		return s.raw(command.EncodeBatch(1e18, command.Encode(variable("a")), command.Encode(variable("bad"))[:4], command.Encode(variable("b"))))
 	},
 }
 
@@ -249,16 +250,16 @@ func TestApply_survivesMorePanicsThanItHasFiles(t *testing.T) {
 // command, its state would differ.
 func TestApply_otherVersionStops(t *testing.T) {
 	for name, entry := range map[string][]byte{
-		"verb":    command.AppendCommand(command.AppendBatch(nil, 1e18, 1), []byte{0, 250}),
-		"version": command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, &command.SetVersion{Version: state.Version + 1})),
+		"verb":    command.EncodeBatch(1e18, []byte{250, 0}),
+		"version": command.EncodeBatch(1e18, command.Encode(&command.SetVersion{Version: state.Version + 1})),
 		"format":  {99},
-		"older":   {1, 0, 0},
+		"field":   command.EncodeBatch(1e18, append(command.Encode(&command.Continue{})[:1], 0x40, 1)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
 			s.entry(mod)
 			defer func() {
-				if err, _ := recover().(error); !errors.Is(err, command.ErrNewer) && !errors.Is(err, command.ErrOlder) {
+				if err, _ := recover().(error); !errors.Is(err, command.ErrNewer) {
 					t.Errorf("panic %v", err)
 				}
 				if len(s.Isolated()) != 0 || s.AppliedIndex() != 1 {

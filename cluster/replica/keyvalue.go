@@ -9,13 +9,14 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
 	"github.com/windrow-dev/windrow/cluster/store"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // StateEntry returns a key of the key-value state with its value. task is empty for
 // shared keys.
 func (r *Replica) StateEntry(namespace, task, key string) (e command.StateEntry, ok bool, err error) {
 	err = r.read(func(r reader) (err error) {
-		e, ok, err = r.stateEntry(keyvalue.Key(r.opt.Shard, namespace, task, key))
+		e, ok, err = r.stateEntry(keyvalue.Key(namespace, task, key))
 		return err
 	})
 	return e, ok, err
@@ -40,7 +41,7 @@ func (r reader) stateEntry(stored []byte) (e command.StateEntry, ok bool, err er
 
 // stateEntryOf decodes a record. ok is false if the key has expired.
 func stateEntryOf(stored, raw []byte, now int64) (e command.StateEntry, ok bool, err error) {
-	v, err := keyvalue.DecodeValue(slices.Clone(raw))
+	v, err := codec.Decode[keyvalue.Value](slices.Clone(raw))
 	if err != nil || v.Expires != 0 && v.Expires <= now {
 		return e, false, err
 	}
@@ -53,13 +54,13 @@ func stateEntryOf(stored, raw []byte, now int64) (e command.StateEntry, ok bool,
 func (r *Replica) StateEntries(q *command.StateQuery) (list []command.StateEntry, more bool, err error) {
 	err = r.readInSteps(func(r reader) error {
 		list, more = nil, false
-		prefix := keyvalue.Prefix(r.opt.Shard, q.Namespace)
+		prefix := keyvalue.Prefix(q.Namespace)
 		if q.Task != "" {
-			prefix = keyvalue.Key(r.opt.Shard, q.Namespace, q.Task, q.Prefix)
+			prefix = keyvalue.Key(q.Namespace, q.Task, q.Prefix)
 		}
 		var from []byte
 		if q.AfterKey != "" {
-			from = append(keyvalue.Key(r.opt.Shard, q.Namespace, q.AfterTask, q.AfterKey), 0)
+			from = append(keyvalue.Key(q.Namespace, q.AfterTask, q.AfterKey), 0)
 		}
 		if bytes.Compare(from, prefix) < 0 {
 			from = nil

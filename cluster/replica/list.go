@@ -71,8 +71,8 @@ func (r reader) tasks(ctx context.Context, f queue.Filter) (items []queue.View, 
 }
 
 // newestFirst returns the range of the records whose keys end with an id. It starts at from, unless that is zero.
-func (r reader) newestFirst(key func(uint16, queue.ID) []byte, from queue.ID) store.Range {
-	start := key(r.opt.Shard, from)
+func (r reader) newestFirst(key func(queue.ID) []byte, from queue.ID) store.Range {
+	start := key(from)
 	in := store.Range{Prefix: slices.Clip(start[:len(start)-len(from)]), Reverse: true}
 	if !from.IsZero() {
 		in.From = start

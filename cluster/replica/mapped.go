@@ -29,7 +29,7 @@ func (r *Replica) FinalStates(run queue.ID) (states []queue.State, err error) {
 }
 
 func finalStates(r reader, run queue.ID) ([]queue.State, error) {
-	prefix := keys.Finished(r.opt.Shard, run)
+	prefix := keys.Finished(run)
 	prefix = prefix[:len(prefix)-4] // the common prefix of all its tasks
 	var v workflow.View
 	var known bool
@@ -106,7 +106,7 @@ func (r reader) isMarkedMap(id queue.ID) (bool, error) {
 	if err != nil || !v.Spec.IsNode() || v.Spec.Task != "map" || v.StartedAt != 0 || v.State != queue.Success && v.State != queue.Failure {
 		return false, err
 	}
-	raw, err := r.get(keys.DecisionState(r.opt.Shard, id))
+	raw, err := r.get(keys.DecisionState(id))
 	if raw == nil || err != nil {
 		return false, err
 	}

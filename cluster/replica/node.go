@@ -93,7 +93,7 @@ func (r *Replica) DecisionState(task queue.ID) (note []byte, runs []queue.ID, er
 }
 
 func (r reader) decisionState(task queue.ID) (note []byte, runs []queue.ID, err error) {
-	raw, err := r.get(keys.DecisionState(r.opt.Shard, task))
+	raw, err := r.get(keys.DecisionState(task))
 	if raw == nil || err != nil {
 		return nil, nil, err
 	}
@@ -106,7 +106,7 @@ func (r *Replica) Attempt(v *queue.View) (result workflow.Result, err error) {
 	if v.ResultBlob != "" {
 		return workflow.Result{Blob: v.ResultBlob}, nil
 	}
-	err = r.read(func(r reader) (err error) { result.JSON, err = r.get(keys.Result(r.opt.Shard, v.ID)); return err })
+	err = r.read(func(r reader) (err error) { result.JSON, err = r.get(keys.Result(v.ID)); return err })
 	return result, err
 }
 

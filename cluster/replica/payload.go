@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -23,7 +23,7 @@ func (r *Replica) Payload(id queue.ID) (payload []byte, computed bool, err error
 }
 
 func permanentIfDamaged(err error) error {
-	if errors.Is(err, command.ErrDamaged) || errors.Is(err, queue.ErrPayload) {
+	if errors.Is(err, codec.ErrDamaged) {
 		return &queue.PermanentError{Err: &queue.Error{Type: queue.ErrInputDamaged, Message: err.Error()}}
 	}
 	return err
@@ -69,7 +69,7 @@ func (r assembler) payload(id queue.ID) (b []byte, computed bool, err error) {
 // firstPayload returns the payload that a task had before it was ever deferred.
 func (r assembler) firstPayload(id queue.ID) (b []byte, computed bool, err error) {
 	if _, inRun := r.machine.RunGraph(id.Run()); !inRun {
-		if v, err := r.store.Get(keys.Input(r.opt.Shard, id)); err == nil {
+		if v, err := r.store.Get(keys.Input(id)); err == nil {
 			return v, false, nil
 		} else if r.belongsToNoRun(id) {
 			return nil, false, err
@@ -107,7 +107,7 @@ func (r assembler) computed(id queue.ID) (bool, error) {
 
 // belongsToNoRun reports whether a task belongs to no known run.
 func (r assembler) belongsToNoRun(id queue.ID) bool {
-	v, err := r.get(keys.EndedRun(r.opt.Shard, id.Run()))
+	v, err := r.get(keys.EndedRun(id.Run()))
 	return v == nil || err != nil
 }
 
@@ -157,7 +157,7 @@ func (r assembler) rendered(g state.RunGraph, node uint32, id queue.ID) (p queue
 	if err != nil || part.Nodes[at].Decide&workflow.DecideBeforeTask == 0 {
 		return p, false, err
 	}
-	raw, err := r.get(keys.Input(r.opt.Shard, id))
+	raw, err := r.get(keys.Input(id))
 	if raw == nil || err != nil {
 		return p, false, err
 	}

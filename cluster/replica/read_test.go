@@ -101,7 +101,7 @@ func (s *story) reads() map[string]func() []any {
 		"tasks": func() []any {
 			list, next, err := s.Tasks(ctx, queue.Filter{Namespace: ns, Limit: 99})
 			for i := range list {
-				list[i].ReplayedAs = queue.ID{} // a list adds this afterwards
+				list[i].RetriedAs = queue.ID{} // a list adds this afterwards
 			}
 			return all(list, next, err)
 		},

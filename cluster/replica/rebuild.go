@@ -13,7 +13,7 @@ import (
 // entries.
 type ReadLog func(index uint64) (entry []byte, term uint64, err error)
 
-// UseLog implements cluster.Shard.
+// UseLog implements cluster.StateMachine.
 func (r *Replica) UseLog(read func(index uint64) (entry []byte, term uint64, err error)) {
 	r.log = read
 }
@@ -175,7 +175,7 @@ func (r *Replica) Panics() uint64 { return r.panics.Load() }
 // isVersion reports whether the entry belongs to a version that this program does not support.
 // The server must then stop instead of isolating it.
 func (p *Panic) isVersion() bool {
-	return errors.Is(p.err, command.ErrNewer) || errors.Is(p.err, command.ErrOlder)
+	return errors.Is(p.err, command.ErrNewer)
 }
 
 // recentChecksums is the number of newest entries whose checksums are stored.
@@ -204,7 +204,7 @@ func (c *checksums) restart(index, sum uint64) {
 	c.add(index, sum)
 }
 
-// Checksum implements cluster.Shard.
+// Checksum implements cluster.StateMachine.
 func (r *Replica) Checksum(index uint64) uint64 {
 	c := &r.checksums
 	c.mu.Lock()

@@ -1,4 +1,4 @@
-// Package replica combines the state machine and the store of one shard on one
+// Package replica combines the state machine and the store on one
 // node. The log feeds it, and all readers use it. It finds a task whether it is
 // unfinished and in memory, or finished and on disk. It also wakes callers that
 // wait for the end of a task. read.go explains why a read sees one log index.
@@ -24,7 +24,6 @@ import (
 // Options configures a replica. The replica sets Store.WriteChanges and
 // Store.Dirty itself.
 type Options struct {
-	Shard uint16
 	Store store.Options
 	// Observers receive the effects of applied entries, in this order.
 	Observers []*Observer
@@ -49,7 +48,7 @@ type Options struct {
 	Program string
 }
 
-// Replica implements cluster.Shard.
+// Replica implements cluster.StateMachine.
 type Replica struct {
 	opt  Options
 	gate gate
@@ -115,7 +114,7 @@ func (r *Replica) open() (*generation, error) {
 		return nil, err
 	}
 	g.store = s
-	g.machine = state.New(r.opt.Shard, s)
+	g.machine = state.New(s)
 	scan := func(prefix []byte, fn func(key, value []byte) error) error { return s.Load([][]byte{prefix}, fn) }
 	if err := g.machine.Load(scan); err != nil {
 		return nil, fmt.Errorf("load the state machine: %w", closing(s, err))
@@ -141,7 +140,7 @@ func (r *Replica) Machine() *state.Machine { return r.now.Load().machine }
 // Store returns the current store.
 func (r *Replica) Store() *store.Store { return r.now.Load().store }
 
-// Apply implements cluster.Shard.
+// Apply implements cluster.StateMachine.
 func (r *Replica) Apply(index, term uint64, entry []byte) []command.Result {
 	g := r.now.Load()
 	if index <= g.store.AppliedIndex() {
@@ -156,21 +155,21 @@ func (r *Replica) Apply(index, term uint64, entry []byte) []command.Result {
 	return out.Results
 }
 
-// AppliedIndex implements cluster.Shard.
+// AppliedIndex implements cluster.StateMachine.
 func (r *Replica) AppliedIndex() uint64 { return r.Store().AppliedIndex() }
 
-// DurableIndex implements cluster.Shard.
+// DurableIndex implements cluster.StateMachine.
 func (r *Replica) DurableIndex() uint64 { return r.Store().DurableIndex() }
 
-// Checkpoint implements cluster.Shard.
+// Checkpoint implements cluster.StateMachine.
 func (r *Replica) Checkpoint(ctx context.Context) error { return r.Store().Checkpoint(ctx) }
 
-// WriteSnapshot implements cluster.Shard.
+// WriteSnapshot implements cluster.StateMachine.
 func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (index, term uint64, err error) {
 	return r.Store().WriteSnapshot(ctx, w)
 }
 
-// Restore implements cluster.Shard. Readers that use the store during its
+// Restore implements cluster.StateMachine. Readers that use the store during its
 // replacement wait for the new one. If the new store cannot be opened, the node
 // must stop.
 func (r *Replica) Restore(snapshot io.Reader) error {
@@ -202,5 +201,5 @@ func (r *Replica) Close() error {
 	return r.Store().Close()
 }
 
-// Time implements cluster.Shard.
+// Time implements cluster.StateMachine.
 func (r *Replica) Time() int64 { return r.Machine().Now() }

@@ -41,7 +41,7 @@ func newRig(t *testing.T) *rig {
 func (r *rig) do(c command.Command) {
 	r.t.Helper()
 	r.index++
-	entry := command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, c))
+	entry := command.EncodeBatch(1e18, command.Encode(c))
 	if res := r.Apply(r.index, 1, entry); res[0].Code != command.OK {
 		r.t.Fatalf("%T: %+v", c, res[0])
 	}

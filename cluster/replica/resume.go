@@ -25,7 +25,7 @@ func (r *Replica) Awaits(id queue.ID) (runs []queue.ID, err error) {
 }
 
 func (r reader) resumePoint(id queue.ID) (kept []byte, runs []queue.ID, err error) {
-	raw, err := r.get(keys.Resume(r.opt.Shard, id))
+	raw, err := r.get(keys.Resume(id))
 	if raw == nil && err == nil {
 		err = fmt.Errorf("the checkpoint of task %s is not on this server", id)
 	}
@@ -67,7 +67,7 @@ func (r reader) continuation(id queue.ID) (c continuation, err error) {
 		c.members = fmt.Appendf(nil, `"state":%s,`, or(value, "null"))
 	}
 	if c.Recorded && err == nil {
-		c.record, err = r.store.Get(keys.ByID(r.opt.Shard, keys.KindRecord, id))
+		c.record, err = r.store.Get(keys.ByID(keys.KindRecord, id))
 	}
 	return c, err
 }
@@ -82,7 +82,7 @@ func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record que
 	err = r.read(func(r reader) (err error) {
 		_, _, ok, err = r.taskState(namespace, id)
 		if raw = nil; ok && (failed || r.machine.Continuation(id).Waited) {
-			raw, err = r.get(keys.ByID(r.opt.Shard, kind, id))
+			raw, err = r.get(keys.ByID(kind, id))
 		}
 		return err
 	})
@@ -188,7 +188,7 @@ func (r *Replica) callOf(id queue.ID) (p queue.Payload, err error) {
 }
 
 func (r reader) storedCall(id queue.ID) (p queue.Payload, err error) {
-	if raw, err := r.get(keys.Input(r.opt.Shard, id)); err != nil {
+	if raw, err := r.get(keys.Input(id)); err != nil {
 		return p, err
 	} else if raw != nil {
 		return queue.DecodePayload(raw)

@@ -24,7 +24,7 @@ func (r reader) run(id queue.ID) (workflow.View, bool, error) {
 	v, ok, err := r.findRun(id)
 	if ok && err == nil && v.Workflow != "" {
 		var note []byte
-		note, err = r.get(keys.DecisionState(r.opt.Shard, id))
+		note, err = r.get(keys.DecisionState(id))
 		v.Note = string(note)
 	}
 	if ok && err == nil {
@@ -55,7 +55,7 @@ func (r reader) findRunNow(id queue.ID) (workflow.View, bool, error) {
 	if v, ok := r.machine.Run(id); ok {
 		return v, true, nil
 	}
-	raw, err := r.get(keys.EndedRun(r.opt.Shard, id))
+	raw, err := r.get(keys.EndedRun(id))
 	if raw == nil || err != nil {
 		return workflow.View{}, false, err
 	}

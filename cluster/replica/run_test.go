@@ -17,7 +17,7 @@ func TestReadsWhileARunEnds(t *testing.T) {
 	g := newGraphRig(t)
 	run := g.begin(task(workflow.NoNode, 0))
 	v, _ := g.Machine().Task(run.Plus(1))
-	entry := command.AppendCommand(command.AppendBatch(nil, 1e18, 1), command.Encode(0, &command.Complete{Session: g.session,
+	entry := command.EncodeBatch(1e18, command.Encode(&command.Complete{Session: g.session,
 		Results: []command.TaskResult{{ID: v.ID, Fence: v.Fence, Outcome: queue.Outcome{OK: true, Result: []byte("7")}}}}))
 	var listed []workflow.View
 	var tasks []workflow.NodeView

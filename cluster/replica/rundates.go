@@ -136,7 +136,7 @@ func newer(a, b queue.ID) queue.ID {
 
 func (r reader) readDates(of workflowName) (map[int64]queue.ID, error) {
 	dates := map[int64]queue.ID{}
-	prefix := keys.EndedRun(r.opt.Shard, queue.ID{})
+	prefix := keys.EndedRun(queue.ID{})
 	var bad error
 	err := r.store.Scan(prefix[:len(prefix)-16], nil, true, func(_, raw []byte) bool {
 		var v workflow.View

@@ -21,7 +21,7 @@ func (r reader) runProgress(namespace string, id queue.ID) (c workflow.RunProgre
 	}
 	c.View = v
 	if v.State.Final() {
-		if c.Record, err = r.get(keys.EndedRun(r.opt.Shard, id)); err != nil {
+		if c.Record, err = r.get(keys.EndedRun(id)); err != nil {
 			return c, false, err
 		}
 		if c.ItemRecords, err = itemRecords(r, id); err != nil {
@@ -55,7 +55,7 @@ const maxItemRuns = 2000
 
 // itemRecords returns the stored records of the runs of an ended run's maps and loops.
 func itemRecords(r reader, run queue.ID) (records [][]byte, err error) {
-	prefix := keys.ItemsOf(r.opt.Shard, run)
+	prefix := keys.ItemsOf(run)
 	var ids []queue.ID
 	err = r.store.Scan(prefix, nil, true, func(key, _ []byte) bool {
 		ids = append(ids, queue.ID(key[len(prefix):]))
@@ -63,7 +63,7 @@ func itemRecords(r reader, run queue.ID) (records [][]byte, err error) {
 	})
 	for i := 0; i < len(ids) && err == nil; i++ {
 		var record []byte
-		if record, err = r.get(keys.EndedRun(r.opt.Shard, ids[i])); record != nil {
+		if record, err = r.get(keys.EndedRun(ids[i])); record != nil {
 			records = append(records, record)
 		}
 	}

@@ -124,7 +124,7 @@ func (s *sieve) canMatch(record []byte) bool { return queue.MayRedact(record) ||
 func (s *sieve) planCanMatch(plan queue.ID) bool {
 	can, known := s.plans[plan]
 	if !known && !plan.IsZero() {
-		err := s.r.store.Scan(keys.GraphPrefix(s.r.opt.Shard, plan), nil, false, func(_, part []byte) bool { can = s.canMatch(part); return !can })
+		err := s.r.store.Scan(keys.GraphPrefix(plan), nil, false, func(_, part []byte) bool { can = s.canMatch(part); return !can })
 		can = can || err != nil
 		s.plans[plan] = can
 	}
@@ -152,7 +152,7 @@ func (s *sieve) scan(ctx context.Context, kind byte, records *store.Scanner, to 
 	}
 	seen := 0
 	batch.err = records.Each(func(key, record []byte) bool {
-		id := queue.ID(key[3:])
+		id := queue.ID(key[1:])
 		task, run := s.selects(kind, id, record)
 		if task {
 			batch.ids = append(batch.ids, id)
@@ -177,9 +177,9 @@ func lastOfRun(id queue.ID) queue.ID { return id.Run().Plus(math.MaxUint32) }
 func (l *lister) search(ctx context.Context) error {
 	ranges := make([]store.Range, len(searchedKinds))
 	for i, kind := range searchedKinds {
-		ranges[i] = store.Range{Prefix: keys.Prefix(l.r.opt.Shard, kind), Reverse: true}
+		ranges[i] = store.Range{Prefix: keys.Prefix(kind), Reverse: true}
 		if !l.f.Before.IsZero() {
-			ranges[i].From = keys.ByID(l.r.opt.Shard, kind, lastOfRun(l.f.Before))
+			ranges[i].From = keys.ByID(kind, lastOfRun(l.f.Before))
 		}
 	}
 	var unwritten []queue.View

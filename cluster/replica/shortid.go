@@ -44,8 +44,8 @@ func (r reader) findShort(ctx context.Context, namespace, text string, runs bool
 	return r.scanShort(ctx, namespace, text, runs, finished)
 }
 
-func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool, key func(uint16, queue.ID) []byte) (ids []queue.ID, err error) {
-	zero := key(r.opt.Shard, queue.ID{})
+func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool, key func(queue.ID) []byte) (ids []queue.ID, err error) {
+	zero := key(queue.ID{})
 	prefix := zero[:len(zero)-len(queue.ID{})]
 	seen := 0
 	var bad error

@@ -6,6 +6,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -65,7 +66,7 @@ func (r reader) task(namespace string, id queue.ID) (d queue.Detail, ok bool, er
 
 // input returns the stored payload of a task.
 func (r reader) input(id queue.ID) (p queue.Payload, err error) {
-	raw, err := r.get(keys.Input(r.opt.Shard, id))
+	raw, err := r.get(keys.Input(id))
 	if raw == nil || err != nil {
 		return p, err
 	}
@@ -81,11 +82,11 @@ var errDeleted = errors.New("it was deleted")
 // longResult returns the result of a finished task whose record does not contain it, or nil if it has
 // none. The store deletes expired tasks without a log entry, so a missing result is not enough to tell.
 func (r reader) longResult(id queue.ID) ([]byte, error) {
-	result, err := r.get(keys.Result(r.opt.Shard, id))
+	result, err := r.get(keys.Result(id))
 	if result != nil || err != nil {
 		return result, err
 	}
-	record, err := r.get(keys.Finished(r.opt.Shard, id))
+	record, err := r.get(keys.Finished(id))
 	if record == nil && err == nil {
 		err = fmt.Errorf("read the result of task %s: %w", id, errDeleted)
 	}
@@ -102,7 +103,7 @@ func (r reader) findNow(id queue.ID) (queue.View, []byte, bool, error) {
 	if v, ok := r.machine.Task(id); ok {
 		return v, nil, true, nil
 	}
-	raw, err := r.get(keys.Finished(r.opt.Shard, id))
+	raw, err := r.get(keys.Finished(id))
 	if raw == nil || err != nil {
 		return queue.View{}, nil, false, err
 	}
@@ -119,9 +120,9 @@ func (r reader) findNow(id queue.ID) (queue.View, []byte, bool, error) {
 func (r reader) attempts(id queue.ID) ([]queue.Attempt, error) {
 	var out []queue.Attempt
 	var bad error
-	err := r.store.Scan(keys.Attempt(r.opt.Shard, id, 0), nil, false, func(_, v []byte) bool {
+	err := r.store.Scan(keys.Attempt(id, 0), nil, false, func(_, v []byte) bool {
 		var a queue.Attempt
-		if a, bad = state.DecodeAttempt(append([]byte(nil), v...)); bad != nil {
+		if a, bad = codec.Decode[queue.Attempt](append([]byte(nil), v...)); bad != nil {
 			return false
 		}
 		out = append(out, a)
@@ -138,7 +139,7 @@ func (r *Replica) ClientTask(namespace, text string) (v queue.View, ok bool, err
 }
 
 func (r reader) clientTask(namespace, text string) (queue.View, bool, error) {
-	raw, err := r.get(state.AliasKey(r.opt.Shard, namespace, text))
+	raw, err := r.get(state.AliasKey(namespace, text))
 	if raw == nil || err != nil {
 		return queue.View{}, false, err
 	}
@@ -183,7 +184,7 @@ func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, 
 			value = nil
 			return nil
 		}
-		value, err = r.get(keys.TaskCheckpoint(r.opt.Shard, id))
+		value, err = r.get(keys.TaskCheckpoint(id))
 		return err
 	})
 	return value, present, err

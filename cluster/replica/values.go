@@ -80,7 +80,7 @@ func (r assembler) causeOf(run queue.ID, node uint32) (queue.ID, error) {
 
 // nodeEnd returns the final state of a join or a map, or 0 if it has not ended.
 func (r reader) nodeEnd(run queue.ID, node uint32) (queue.State, queue.ID, error) {
-	raw, err := r.get(keys.Node(r.opt.Shard, run, node))
+	raw, err := r.get(keys.Node(run, node))
 	if raw == nil || err != nil {
 		return 0, queue.ID{}, err
 	}
@@ -133,7 +133,7 @@ func (r assembler) members(run queue.ID, refs []workflow.Ref) pieces {
 // resultOf returns the result of a finished task. It is null if the task has
 // none or its result is ignored.
 func (r reader) resultOf(id queue.ID) (value, error) {
-	raw, err := r.get(keys.Finished(r.opt.Shard, id))
+	raw, err := r.get(keys.Finished(id))
 	if raw == nil || err != nil {
 		return value{}, fmt.Errorf("read the result of task %s: %w", id, cmp.Or(err, errDeleted))
 	}

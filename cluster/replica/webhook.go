@@ -9,12 +9,13 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/store"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Outgoing returns an event of a webhook's outbox. ok is false if the event is
 // done.
 func (r *Replica) Outgoing(namespace, name string, seq uint64) (o outbox.Event, ok bool, err error) {
-	key := outbox.EventKey(r.opt.Shard, namespace, name, seq)
+	key := outbox.EventKey(namespace, name, seq)
 	err = r.readInSteps(func(r reader) error {
 		b, err := r.store.Get(key)
 		if errors.Is(err, store.ErrNotFound) {
@@ -24,7 +25,7 @@ func (r *Replica) Outgoing(namespace, name string, seq uint64) (o outbox.Event, 
 			return fmt.Errorf("read an event of an outbox: %w", err)
 		}
 		ok = true
-		o, err = outbox.DecodeEvent(b)
+		o, err = codec.Decode[outbox.Event](b)
 		return err
 	})
 	return o, ok && err == nil, err
@@ -34,7 +35,7 @@ func (r *Replica) Outgoing(namespace, name string, seq uint64) (o outbox.Event, 
 func (r *Replica) Deliveries(namespace, name string) (list []command.DeliveryAttempt, err error) {
 	err = r.read(func(r reader) error {
 		list = nil
-		for _, key := range outbox.LogKeys(r.opt.Shard, namespace, name) {
+		for _, key := range outbox.LogKeys(namespace, name) {
 			b, err := r.store.Get(key)
 			if errors.Is(err, store.ErrNotFound) {
 				continue
@@ -42,7 +43,7 @@ func (r *Replica) Deliveries(namespace, name string) (list []command.DeliveryAtt
 			if err != nil {
 				return fmt.Errorf("read delivery attempts: %w", err)
 			}
-			a, err := command.DecodeDeliveryAttempt(b)
+			a, err := codec.Decode[command.DeliveryAttempt](b)
 			if err != nil {
 				return err
 			}

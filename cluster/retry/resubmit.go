@@ -73,7 +73,7 @@ func (r *Resubmitter) originals(namespace string, retries []queue.ID) []queue.ID
 	ids := make([]queue.ID, len(retries))
 	for i, id := range retries {
 		if v, ok, err := r.calls.TaskState(namespace, id); err == nil && ok {
-			ids[i] = v.ReplayOf
+			ids[i] = v.RetryOf
 		}
 	}
 	return ids

@@ -25,8 +25,8 @@ func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, version ui
 		return r.replacement(req.Namespace, id)
 	case task.State != queue.Failure:
 		return nil, submit.Refuse(wire.CodeConflict, "task %s has not failed: its state is %s", id, task.State)
-	case !task.ReplayedAs.IsZero():
-		return nil, submit.Refuse(wire.CodeConflict, "task %s was already retried, by task or map %s", id, task.ReplayedAs)
+	case !task.RetriedAs.IsZero():
+		return nil, submit.Refuse(wire.CodeConflict, "task %s was already retried, by task or map %s", id, task.RetriedAs)
 	}
 	f, err := r.locate(req.Namespace, &task)
 	switch {
@@ -67,11 +67,11 @@ func (r *Retrier) taskOfStep(req Request, f failure, version uint32) (*wire.Task
 func (r *Retrier) replacement(namespace string, failed queue.ID) (*wire.TaskRetry, error) {
 	out := &wire.TaskRetry{ID: failed.String(), RetryOf: failed.String(), State: queue.Pending.String()}
 	old, ok, err := r.state.TaskState(namespace, failed)
-	if err != nil || !ok || old.ReplayedAs.IsZero() {
+	if err != nil || !ok || old.RetriedAs.IsZero() {
 		return out, err
 	}
-	out.ID = old.ReplayedAs.String()
-	if now, ok, err := r.state.TaskState(namespace, old.ReplayedAs); err == nil && ok {
+	out.ID = old.RetriedAs.String()
+	if now, ok, err := r.state.TaskState(namespace, old.RetriedAs); err == nil && ok {
 		out.State = now.State.String()
 		if now.Spec.Module != queue.Builtin {
 			out.Module, out.Version = now.Spec.Module, now.Spec.Version
@@ -310,7 +310,7 @@ func (r *Retrier) locate(namespace string, task *queue.View) (failure, error) {
 		if !affectsParent || parent.Run.IsZero() {
 			return f, nil
 		}
-		mapWasCleared := run.Kind == command.KindItems && (!parent.ReplayedAs.IsZero() || parent.State == queue.Revoked)
+		mapWasCleared := run.Kind == command.KindItems && (!parent.RetriedAs.IsZero() || parent.State == queue.Revoked)
 		if !mapWasCleared {
 			current = parent.ID
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -28,7 +29,7 @@ type tickTask struct {
 }
 
 func newTickTask(template []byte) (*tickTask, error) {
-	run, err := command.DecodeRunTemplate(template)
+	run, err := codec.Decode[command.NewRun](template)
 	if err != nil {
 		return nil, err
 	}

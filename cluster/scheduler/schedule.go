@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/calendar"
 )
@@ -66,7 +67,7 @@ func (s *schedule) parse(v *workflow.ScheduleView) error {
 	if err != nil {
 		return err
 	}
-	run, err := command.DecodeRunTemplate(v.RunTemplate)
+	run, err := codec.Decode[command.NewRun](v.RunTemplate)
 	if err != nil {
 		return err
 	}

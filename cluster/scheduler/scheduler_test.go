@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/calendar"
@@ -28,9 +29,9 @@ func (nowhere) Put(k, v []byte) {
 		panic(err)
 	}
 }
-func (nowhere) Delete([]byte)                             {}
-func (nowhere) Expire(uint16, int64, queue.ID, uint32)    {}
-func (nowhere) ExpireRun(uint16, int64, queue.ID, uint32) {}
+func (nowhere) Delete([]byte)                     {}
+func (nowhere) Expire(int64, queue.ID, uint32)    {}
+func (nowhere) ExpireRun(int64, queue.ID, uint32) {}
 
 // world holds a state machine, its clock, and the ticks that have fired.
 type world struct {
@@ -46,7 +47,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T, at time.Time) *world {
-	w := &world{t: t, machine: state.New(0, nowhere{}), now: at.UnixNano(), ticks: map[string][]int64{}, random: rand.New(rand.NewPCG(1, 2))}
+	w := &world{t: t, machine: state.New(nowhere{}), now: at.UnixNano(), ticks: map[string][]int64{}, random: rand.New(rand.NewPCG(1, 2))}
 	w.apply(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}})
 	w.elect()
 	return w
@@ -61,10 +62,11 @@ func (w *world) elect() {
 
 func (w *world) apply(cmds ...command.Command) []command.Result {
 	w.index++
-	b := command.AppendBatch(nil, w.now, len(cmds))
+	var encoded [][]byte
 	for _, c := range cmds {
-		b = command.AppendCommand(b, command.Encode(0, c))
+		encoded = append(encoded, command.Encode(c))
 	}
+	b := command.EncodeBatch(w.now, encoded...)
 	a := w.machine.Apply(w.index, b)
 	for i, c := range cmds {
 		if f, ok := c.(*command.Fire); ok && len(a.Results[i].IDs) > 0 {
@@ -114,7 +116,7 @@ func (w *world) put(name, body string, now time.Time) calendar.Schedule {
 	n.Name, n.From = "task", workflow.NoNode
 	run := command.NewRun{Kind: "task", TTL: 1e9, Meta: []byte("{}"), Part: command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{n}}}
 	r := w.apply(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: name, Body: []byte(body), Digest: body,
-		Attributes: command.Attributes{RunTemplate: run.Append(nil), Next: d.First(rule, now.UnixNano(), 0)}})
+		Attributes: command.Attributes{RunTemplate: codec.Encode(&run), Next: d.First(rule, now.UnixNano(), 0)}})
 	if r[0].Code != command.OK {
 		w.t.Fatalf("%+v", r[0])
 	}
@@ -320,7 +322,7 @@ func TestCatchupComesInParts(t *testing.T) {
 // TestBufferedTicksWait checks that a schedule that may lose no tick does not
 // fire one that the state machine would skip.
 func TestBufferedTicksWait(t *testing.T) {
-	p := newSchedule(&workflow.ScheduleView{Body: []byte(`{"every": "1m", "catchup": true, "overlap": "buffer"}`), RunTemplate: (&command.NewRun{}).Append(nil)})
+	p := newSchedule(&workflow.ScheduleView{Body: []byte(`{"every": "1m", "catchup": true, "overlap": "buffer"}`), RunTemplate: codec.Encode(&command.NewRun{})})
 	if p.fault != nil {
 		t.Fatal(p.fault)
 	}
@@ -362,7 +364,7 @@ func TestATaskSaysTheTicks(t *testing.T) {
 	n.Name, n.From = "task", workflow.NoNode
 	run := command.NewRun{Kind: "task", TTL: 1e9, Meta: []byte("{}"), Part: command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, Nodes: []command.GraphNode{n}}}
 	r := w.apply(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "s", Body: []byte(`{"next":{"task":"mod.main"}}`), Digest: "1",
-		Attributes: command.Attributes{RunTemplate: run.Append(nil), NextTickRun: run.Append(nil)}})
+		Attributes: command.Attributes{RunTemplate: codec.Encode(&run), NextTickRun: codec.Encode(&run)}})
 	if r[0].Code != command.OK {
 		t.Fatalf("%+v", r[0])
 	}

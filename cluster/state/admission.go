@@ -123,8 +123,8 @@ func (ad *admission) checkPool(s *queue.Spec) *command.Result {
 	if doc == nil {
 		return command.Refuse(command.CodePoolNotFound, "no_pool", s.Pool, s.Namespace)
 	}
-	if s.PoolSlots > doc.Attributes.Slots {
-		return command.Refuse(command.CodePoolTooSmall, "pool_too_small", s.PoolSlots, s.Pool, doc.Attributes.Slots)
+	if s.PoolSlots > doc.Attributes.PoolSlots {
+		return command.Refuse(command.CodePoolTooSmall, "pool_too_small", s.PoolSlots, s.Pool, doc.Attributes.PoolSlots)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -28,23 +29,19 @@ func aliasOf(namespace, text string) queue.ID {
 }
 
 // AliasKey returns the key of the record that finds a task by the id that a client chose.
-func AliasKey(shard uint16, namespace, text string) []byte {
-	return keys.ByID(shard, keys.KindAlias, aliasOf(namespace, text))
+func AliasKey(namespace, text string) []byte {
+	return keys.ByID(keys.KindAlias, aliasOf(namespace, text))
 }
 
 // DecodeAlias decodes the record of an alias. removed is the time at which the task's record
 // expires, or 0 if the task has not ended.
 func DecodeAlias(b []byte) (task queue.ID, removed int64, err error) {
-	r := command.NewReader(b)
-	task, removed = r.ID(), r.Int()
-	return task, removed, r.Err("alias")
+	record, err := codec.Decode[aliasRecord](b)
+	return record.Task, record.RemovedAt, err
 }
 
 func (ad *admission) putAlias(namespace, text string, task queue.ID, removed int64) {
-	w := command.NewWriter(nil)
-	w.ID(task)
-	w.Int(removed)
-	ad.entry.Put(AliasKey(ad.entry.Shard, namespace, text), w.Done())
+	ad.entry.Put(AliasKey(namespace, text), codec.Encode(&aliasRecord{Task: task, RemovedAt: removed}))
 }
 
 // admitClientIDs refuses calls with ids that are in use, or that occur twice.
@@ -141,7 +138,7 @@ func (ad *admission) dropAlias(namespace string, c *queue.ClientID, task queue.I
 		return
 	}
 	ad.idem.Delete(idempotency.HashOf(namespace, clientIDKey(c)))
-	ad.entry.Delete(AliasKey(ad.entry.Shard, namespace, c.Text))
+	ad.entry.Delete(AliasKey(namespace, c.Text))
 }
 
 // eachAlias calls do for the tasks of a run whose ids a client chose.

@@ -5,6 +5,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -233,9 +234,9 @@ func failedRequest(o *queue.Outcome, e *queue.Error) queue.Outcome {
 func (as *attempts) saveAttempt(t *task, worker string, o *queue.Outcome) {
 	a := queue.Attempt{Number: t.ended() + 1, Worker: worker, StartedAt: o.Started, FinishedAt: o.Finished,
 		Error: o.Error, Usage: o.Usage, LogLen: o.LogLen, LogTail: o.Log, LogBlob: o.LogBlob, Progress: o.Progress}
-	as.entry.Put(keys.Attempt(as.entry.Shard, t.id, a.Number), attemptRecord(&a))
+	as.entry.Put(keys.Attempt(t.id, a.Number), codec.Encode(&a))
 	if a.Number > queue.MaxAttempts {
-		as.entry.Delete(keys.Attempt(as.entry.Shard, t.id, a.Number-queue.MaxAttempts))
+		as.entry.Delete(keys.Attempt(t.id, a.Number-queue.MaxAttempts))
 	}
 }
 
@@ -292,7 +293,7 @@ func (as *attempts) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Re
 		as.tasks.dropTaskCheckpoint(t)
 		return command.Result{}
 	}
-	as.entry.Put(keys.TaskCheckpoint(as.entry.Shard, t.id), c.Value)
+	as.entry.Put(keys.TaskCheckpoint(t.id), c.Value)
 	if t.flags&flagTaskCheckpoint == 0 {
 		t.flags |= flagTaskCheckpoint
 		as.dirty.task(t)

@@ -24,15 +24,15 @@ const aDay = 24 * 3600e9
 
 func TestAudit_keepsRecentEntriesAboveItsLimit(t *testing.T) {
 	store := memory{}
-	m := New(0, store)
+	m := New(store)
 	m.audit.Limit = 1
 	for i, date := range []int64{0, 0, 1, 90, 91} {
 		m.Apply(uint64(2+i), entryOf(date*aDay, &command.AppendAudit{Entries: [][]byte{[]byte("a")}}))
-		if _, kept := store[string(audit.Key(0, 0))]; kept != (date <= 90) {
+		if _, kept := store[string(audit.Key(0))]; kept != (date <= 90) {
 			t.Errorf("on day %d, the first entry exists: %v", date, kept)
 		}
 	}
-	if _, kept := store[string(audit.Key(0, 2))]; !kept {
+	if _, kept := store[string(audit.Key(2))]; !kept {
 		t.Error("the entry of the second day is gone")
 	}
 }
@@ -40,7 +40,7 @@ func TestAudit_keepsRecentEntriesAboveItsLimit(t *testing.T) {
 // TestAudit_isAChainOfLimitedLength also checks the hashes as a client does.
 func TestAudit_isAChainOfLimitedLength(t *testing.T) {
 	store := memory{}
-	m := New(0, store)
+	m := New(store)
 	m.audit.Limit = 5
 	for i := range 4 {
 		m.Apply(uint64(2+i), entryOf(int64(i)*100*aDay, &command.AppendAudit{Entries: [][]byte{fmt.Append(nil, 2*i), fmt.Append(nil, 2*i+1)}}))
@@ -48,7 +48,7 @@ func TestAudit_isAChainOfLimitedLength(t *testing.T) {
 	var before []byte
 	seen := 0
 	for n := range uint64(10) {
-		key := audit.Key(0, n)
+		key := audit.Key(n)
 		value, ok := store[string(key)]
 		if ok != (n >= 3 && n < 8) {
 			t.Fatalf("entry %d exists: %v", n, ok)

@@ -20,9 +20,9 @@ func (nowhere) Put(k, v []byte) {
 		panic(err)
 	}
 }
-func (nowhere) Delete([]byte)                             {}
-func (nowhere) Expire(uint16, int64, queue.ID, uint32)    {}
-func (nowhere) ExpireRun(uint16, int64, queue.ID, uint32) {}
+func (nowhere) Delete([]byte)                     {}
+func (nowhere) Expire(int64, queue.ID, uint32)    {}
+func (nowhere) ExpireRun(int64, queue.ID, uint32) {}
 
 // fillWith submits n tasks in entries of 500.
 func fillWith(m *Machine, n int, countdown int64) (index uint64) {
@@ -47,7 +47,7 @@ func fillWith(m *Machine, n int, countdown int64) (index uint64) {
 func BenchmarkMillionTimersDue(b *testing.B) {
 	for b.Loop() {
 		b.StopTimer()
-		m := New(0, nowhere{})
+		m := New(nowhere{})
 		index := fillWith(m, 1_000_000, 1e9)
 		m.WriteChanges()
 		b.StartTimer()
@@ -77,7 +77,7 @@ func BenchmarkWaitingTask(b *testing.B) {
 		var before, after runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&before)
-		m := New(0, nowhere{})
+		m := New(nowhere{})
 		fillWith(m, n, 0)
 		m.WriteChanges()
 		runtime.GC()
@@ -90,7 +90,7 @@ func BenchmarkWaitingTask(b *testing.B) {
 // BenchmarkApply measures the way of tasks through the machine: 64 submissions
 // in one entry, and their 64 results in the next.
 func BenchmarkApply(b *testing.B) {
-	m := New(0, nowhere{})
+	m := New(nowhere{})
 	m.Apply(1, firstEntry(Version))
 	s := m.Apply(2, entryOf(1e18, &command.OpenSession{Worker: "w"})).Effects.Opened[0]
 	m.Apply(3, entryOf(1e18, &command.SetLimit{Session: s, Seq: 1, Running: 64}))
@@ -157,7 +157,7 @@ func BenchmarkManyQueues(b *testing.B) {
 
 // rated returns a machine whose queues allow one task per hour.
 func rated(queues int) (*Machine, uint64) {
-	m := New(0, nowhere{})
+	m := New(nowhere{})
 	m.Apply(1, firstEntry(Version))
 	s := m.Apply(2, entryOf(1e18, &command.OpenSession{Worker: "w"})).Effects.Opened[0]
 	m.Apply(3, entryOf(1e18, &command.SetLimit{Session: s, Seq: 1, Running: 1 << 20}))

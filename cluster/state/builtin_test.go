@@ -10,7 +10,7 @@ import (
 // builtin stores a revision of the built-in tasks.
 func (r *rig) builtin(digest string, revision uint32) Applied {
 	return r.entry(&command.PutDocument{Kind: command.KindModule, Name: queue.Builtin, Digest: digest,
-		Attributes: command.Attributes{Tasks: []string{"sql"}, Slots: revision}})
+		Attributes: command.Attributes{Tasks: []string{"sql"}, Revision: revision}})
 }
 
 // TestBuiltinTasks_runInEachNamespace checks that tasks of all namespaces use one module, and keep

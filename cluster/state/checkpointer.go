@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/shrink"
 	"github.com/windrow-dev/windrow/cluster/state/throttle"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -30,7 +30,7 @@ func (cp *checkpointer) writeTasks(n int) {
 	for _, t := range d.tasks[:n] {
 		t.flags &^= flagDirty
 		if cp.taskTable.byID[t.id] == t {
-			cp.entry.Put(keys.Live(cp.entry.Shard, t.id), cp.liveRecord(t))
+			cp.entry.Put(keys.Live(t.id), cp.liveRecord(t))
 		}
 	}
 	d.tasks = slices.Delete(d.tasks, 0, n)
@@ -44,7 +44,7 @@ func (cp *checkpointer) writeRuns(n int) {
 		if cp.runTable.byID[r.id] != r {
 			continue
 		}
-		cp.entry.Put(keys.ByID(cp.entry.Shard, keys.KindRun, r.id), r.record())
+		cp.entry.Put(keys.ByID(keys.KindRun, r.id), r.record())
 		if r.revokedDirty {
 			cp.writeRevoked(r)
 		}
@@ -59,7 +59,7 @@ func (cp *checkpointer) writeChanges() {
 	d.left = 0
 	cp.writeFairness()
 	for _, s := range sortedKeys(d.sessions, func(a, b *session) int { return a.id.Compare(b.id) }) {
-		cp.entry.Put(keys.Session(cp.entry.Shard, s.id), s.record())
+		cp.entry.Put(keys.Session(s.id), s.record())
 	}
 	clear(d.sessions)
 	for _, k := range d.deletes {
@@ -67,21 +67,21 @@ func (cp *checkpointer) writeChanges() {
 	}
 	d.deletes = d.deletes[:0]
 	for _, s := range sortedKeys(d.schedules, compareSchedules) { // after the deletes, because a new schedule may use a deleted name
-		cp.entry.Put(keys.Schedule(cp.entry.Shard, s.name), s.record())
+		cp.entry.Put(keys.Schedule(s.name), s.record())
 	}
 	clear(d.schedules)
 	for _, l := range sortedKeys(d.runQueues, compareRunQueues) { // likewise
-		cp.entry.Put(runQueueKey(cp.entry.Shard, l.runQueueName), l.record())
+		cp.entry.Put(runQueueKey(l.runQueueName), l.record())
 	}
 	clear(d.runQueues)
 	for _, p := range sortedKeys(d.pasts, comparePasts) {
-		cp.entry.Put(p.key(cp.entry.Shard), p.record())
+		cp.entry.Put(p.key(), p.record())
 	}
 	clear(d.pasts)
 	cp.hooks.WriteChanges()
 	cp.stats.WriteChanges()
 	if d.machine {
-		cp.entry.Put(keys.Prefix(cp.entry.Shard, keys.KindMachine), cp.machineRecord())
+		cp.entry.Put(keys.Prefix(keys.KindMachine), cp.machineRecord())
 		d.machine = false
 	}
 }
@@ -91,11 +91,11 @@ func (cp *checkpointer) writeChanges() {
 func (cp *checkpointer) writeFairness() {
 	d := &cp.dirty
 	for _, l := range d.droppedLimiters {
-		cp.entry.Delete(keys.Limiter(cp.entry.Shard, l.Name))
+		cp.entry.Delete(keys.Limiter(l.Name))
 	}
 	d.droppedLimiters = d.droppedLimiters[:0]
 	for _, f := range d.droppedFlows {
-		cp.entry.Delete(keys.Flow(cp.entry.Shard, f))
+		cp.entry.Delete(keys.Flow(f))
 	}
 	d.droppedFlows = d.droppedFlows[:0]
 	for _, k := range d.droppedQueues {
@@ -103,19 +103,18 @@ func (cp *checkpointer) writeFairness() {
 	}
 	d.droppedQueues = nil
 	for _, f := range sortedKeys(d.flows, compareFlows) {
-		cp.entry.Put(keys.Flow(cp.entry.Shard, f), command.Ints(f.Tag))
+		cp.entry.Put(keys.Flow(f), codec.Encode(&fairnessRecord{Tag: f.Tag}))
 	}
 	for _, l := range sortedKeys(d.queues, compareReadyQueues) {
 		q := cp.queues.queueList(l.Namespace.Name, l.Name)
-		p := &q.purge
-		cp.entry.Put(keys.Queue(cp.entry.Shard, l.Namespace.Name, l.Name), command.Ints(l.Virtual, l.RateNext(), int64(p.to), int64(p.done), int64(p.order), q.idleAt))
+		cp.entry.Put(keys.Queue(l.Namespace.Name, l.Name), encodeQueue(l, q))
 	}
 	for _, n := range sortedKeys(d.namespaces, func(a, b *match.Namespace) int { return cmp.Compare(a.Name, b.Name) }) {
-		cp.entry.Put(keys.Queue(cp.entry.Shard, n.Name, ""), command.Ints(n.Tag))
+		cp.entry.Put(keys.Queue(n.Name, ""), codec.Encode(&fairnessRecord{Tag: n.Tag}))
 		d.machine = true
 	}
 	for _, l := range sortedKeys(d.limiters, func(a, b *limit.Limiter) int { return compareNames(a.Name, b.Name) }) {
-		cp.entry.Put(keys.Limiter(cp.entry.Shard, l.Name), command.Ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next))
+		cp.entry.Put(keys.Limiter(l.Name), encodeLimiter(l))
 	}
 	clear(d.flows)
 	clear(d.queues)
@@ -142,37 +141,40 @@ func (cp *checkpointer) shrink() {
 }
 
 func (cp *checkpointer) machineRecord() []byte {
-	s := &cp.sessions.stopping
-	return command.Ints(cp.entry.Now, int64(cp.seq), int64(cp.jobs), int64(cp.version), cp.queues.matching.Virtual, int64(cp.sum),
-		int64(s.order), int64(s.next.Index), int64(s.next.Ord))
+	return codec.Encode(&machineRecord{
+		Version: cp.version, Now: cp.entry.Now, Seq: cp.seq, Jobs: cp.jobs, Virtual: cp.queues.matching.Virtual, Checksum: cp.sum,
+		StopOrder: cp.sessions.stopping.order, StopNext: cp.sessions.stopping.next,
+	})
 }
 
 // writeRevoked writes the run's ranges of revoked future tasks.
 func (cp *checkpointer) writeRevoked(r *run) {
-	w := command.NewWriter(nil)
+	var record revokedRecord
 	for _, s := range r.revoked {
-		w.Uint(uint64(s.at))
-		w.Uint(uint64(s.end))
+		record.Spans = append(record.Spans, spanRecord{s.at, s.end})
 	}
-	cp.entry.Put(keys.ByID(cp.entry.Shard, keys.KindRevoked, r.id), w.Done())
+	cp.entry.Put(keys.ByID(keys.KindRevoked, r.id), codec.Encode(&record))
 	r.revokedDirty = false
 }
 
 func (cp *checkpointer) liveRecord(t *task) []byte {
-	r := taskRecord{
-		View: t.view(), seq: t.Seq, retries: t.retries, flags: t.flags &^ flagDirty,
-		where: t.Where, by: t.By, from: t.From, due: t.due, timer: t.timerPos >= 0, size: t.size,
+	live := &liveTaskRecord{
+		Seq: t.Seq, Retries: t.retries, Size: t.size, Flags: t.flags &^ flagDirty,
+		Where: t.Where, By: t.By, From: t.From, Timer: t.timerPos >= 0, Due: t.due,
 	}
+	r := taskRecord{View: t.view(), Live: live}
 	r.Worker = "" // view has set the worker of the current assignment, which belongs to the session
 	if t.assignment != nil {
-		r.session, r.long = t.assignment.session.id, t.Long
+		live.Session, live.Long = t.assignment.session.id, t.Long
 	}
-	if t.extra != nil {
-		r.Worker, r.continuation = t.extra.worker, t.extra.continuation
-		r.blobs, r.deferral, r.decision, r.since = t.extra.blobs, t.extra.deferral, t.extra.decision, t.extra.since
-		if t.extra.stage != nil {
-			r.stage = t.extra.stage.id
+	if x := t.extra; x != nil {
+		r.Worker, live.Blobs, live.Since = x.worker, x.blobs, x.since
+		live.Deferral = x.deferral.record()
+		live.Decision = x.decision.record()
+		live.Continuation = x.continuation.toRecord()
+		if x.stage != nil {
+			live.Stage = x.stage.id
 		}
 	}
-	return r.append(make([]byte, 0, 192), true)
+	return r.encode()
 }

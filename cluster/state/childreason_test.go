@@ -43,14 +43,14 @@ func TestChildRuns_sayWhyTheirParentStoppedThem(t *testing.T) {
 			if got := r.m.runTable.byID[childID(2)].revokedError().Message; !strings.Contains(got, c.want) {
 				t.Errorf("the grandchild says %q", got)
 			}
-			ended, err := DecodeRun(r.sink[string(keys.EndedRun(0, childID(1)))])
+			ended, err := DecodeRun(r.sink[string(keys.EndedRun(childID(1)))])
 			if err != nil || ended.State != workflow.Cancelled {
 				t.Fatalf("%+v, %v", ended, err)
 			}
 			if e := ended.Error; (e != nil) != (name != "cancelled") || e != nil && !strings.Contains(e.Message, c.want) {
 				t.Errorf("the child run says %+v", e)
 			}
-			task, _, err := DecodeTask(r.sink[string(keys.Finished(0, item.ID))])
+			task, _, err := DecodeTask(r.sink[string(keys.Finished(item.ID))])
 			if err != nil || task.Error == nil || !strings.Contains(task.Error.Message, c.want) {
 				t.Errorf("its task says %+v, %v", task.Error, err)
 			}

@@ -20,7 +20,7 @@ func TestClientID_isRefusedWhileInUse(t *testing.T) {
 		t.Errorf("the assignment has the client's id %q", done.Client)
 	}
 	r.complete(s, done, queue.Outcome{OK: true})
-	if task, removed, err := DecodeAlias(r.sink[string(AliasKey(0, "default", "mine"))]); task != id(1) || removed == 0 || err != nil {
+	if task, removed, err := DecodeAlias(r.sink[string(AliasKey("default", "mine"))]); task != id(1) || removed == 0 || err != nil {
 		t.Errorf("the alias of an ended task leads to %s until %d, %v", task, removed, err)
 	}
 	for call, want := range map[byte]command.Code{1: command.CodeExists, 2: command.CodeIdempotency} {
@@ -49,7 +49,7 @@ func TestClientID_passesOnAfterTheEnd(t *testing.T) {
 	if got := r.entry(submit).Results[0]; got.Code != command.OK {
 		t.Errorf("after its end: %+v", got)
 	}
-	if task, removed, err := DecodeAlias(r.sink[string(AliasKey(0, "default", "mine"))]); task != id(2) || removed != 0 || err != nil {
+	if task, removed, err := DecodeAlias(r.sink[string(AliasKey("default", "mine"))]); task != id(2) || removed != 0 || err != nil {
 		t.Errorf("the id leads to %s until %d, %v", task, removed, err)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // allCommands returns an empty command of every type.
 func allCommands() (all []command.Command) {
 	for verb := byte(1); ; verb++ {
-		c, err := command.Decode([]byte{0, verb})
+		c, err := command.Decode([]byte{verb, 0})
 		if errors.Is(err, command.ErrNewer) {
 			return all
 		}
@@ -37,7 +37,7 @@ func TestMachine_handlesEveryCommand(t *testing.T) {
 					t.Errorf("%T panics: %v", c, p)
 				}
 			}()
-			New(0, memory{}).Apply(1, entryOf(1, c))
+			New(memory{}).Apply(1, entryOf(1, c))
 		}()
 	}
 }

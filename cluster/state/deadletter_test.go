@@ -55,10 +55,10 @@ func TestDeadLettersLapse(t *testing.T) {
 			if q, _ := r.m.Queue("default", "default"); q.Dead != 0 || len(r.m.taskTable.byID) != 0 {
 				t.Fatalf("still there: %+v", q)
 			}
-			if v := r.state(1); v.State != queue.Failure || v.ReplayedAs != (queue.ID{}) || v.RemovedAt != buried+c.removed {
+			if v := r.state(1); v.State != queue.Failure || v.RetriedAs != (queue.ID{}) || v.RemovedAt != buried+c.removed {
 				t.Fatalf("%+v", v)
 			}
-			if x := r.submit(2, func(_ *queue.Spec, c *command.Call) { c.Replays = id(1) }); x.Results[0].Code != command.OK {
+			if x := r.submit(2, func(_ *queue.Spec, c *command.Call) { c.RetryOf = id(1) }); x.Results[0].Code != command.OK {
 				t.Fatalf("it cannot be retried like any failed task: %+v", x.Results[0])
 			}
 		})

@@ -35,7 +35,7 @@ func (r *rig) defers(s queue.Fence, a Assigned, d queue.Deferral, runs ...comman
 // resumePoint returns the state and the runs with which a task continues.
 func (r *rig) resumePoint(n byte) (string, []queue.ID) {
 	r.t.Helper()
-	raw, ok := r.sink[string(keys.Resume(0, id(n)))]
+	raw, ok := r.sink[string(keys.Resume(id(n)))]
 	if !ok {
 		return "none", nil
 	}
@@ -94,7 +94,7 @@ func TestChildrenAreAcceptedAllOrNone(t *testing.T) {
 		if v.State != queue.Failure || !strings.HasPrefix(v.Error.Message, "cannot start a child run: ") || len(r.m.Runs()) != before {
 			t.Errorf("%s: %+v, %d runs", name, v, len(r.m.Runs()))
 		}
-		if _, ok := r.sink[string(keys.Graph(0, childID(1), 0))]; ok {
+		if _, ok := r.sink[string(keys.Graph(childID(1), 0))]; ok {
 			t.Errorf("%s: the first child's graph is stored", name)
 		}
 	}
@@ -165,7 +165,7 @@ func TestRevokeOfADeferredTask(t *testing.T) {
 		t.Errorf("a task of a cancelled run began: %+v", x.Effects.Assigned)
 	}
 	r.drain()
-	raw, ok := r.sink[string(keys.EndedRun(0, childID(1)))]
+	raw, ok := r.sink[string(keys.EndedRun(childID(1)))]
 	if v, err := DecodeRun(raw); !ok || err != nil || v.State != workflow.Cancelled {
 		t.Errorf("the run: %+v, %v", v, err)
 	}
@@ -216,7 +216,7 @@ func TestReplacementIsDecidedOnce(t *testing.T) {
 	if twice := r.entry(&command.Decide{ID: id(1), Resumes: 1, Outcome: done("43")}).Results[0]; twice.Code != command.CodeEnded {
 		t.Fatalf("decided twice: %+v", twice)
 	}
-	v, result, err := DecodeTask(r.sink[string(keys.Finished(0, id(1)))])
+	v, result, err := DecodeTask(r.sink[string(keys.Finished(id(1)))])
 	if err != nil || v.State != queue.Success || string(result) != "42" || v.StartedAt != 1 || v.Worker != "w" || len(r.m.Deciding()) != 0 {
 		t.Errorf("%+v %s, %v", v, result, err)
 	}
@@ -273,7 +273,7 @@ func TestManyDeferrals(t *testing.T) {
 	}
 	history := 0
 	for k := range r.sink {
-		if strings.HasPrefix(k, string(keys.Attempt(0, id(1), 0))) {
+		if strings.HasPrefix(k, string(keys.Attempt(id(1), 0))) {
 			history++
 		}
 	}
@@ -300,7 +300,7 @@ func TestFewWaitForOneRun(t *testing.T) {
 			List: []command.Call{{ID: last, Payload: (&queue.Payload{}).Append(nil)}}}}).Effects.Assigned[0]
 		r.defers(s, a, queue.Deferral{Wait: []queue.ID{childID(1)}})
 	}
-	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, last))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(last))])
 	if err != nil || v.State != queue.Failure || v.Error.Type != "conflict" {
 		t.Fatalf("one too many: %+v, %v", v, err)
 	}

@@ -85,7 +85,7 @@ func TestDeletedNames_areBounded(t *testing.T) {
 	r := newRig(t)
 	r.m.max.deletedNames = 10
 	for i := range 100 {
-		r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i), Attributes: command.Attributes{Slots: 1}})
+		r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i), Attributes: command.Attributes{PoolSlots: 1}})
 		r.do(&command.DeleteDocument{Kind: command.KindPool, Namespace: "default", Name: fmt.Sprint(i)})
 	}
 	if n := len(r.m.documents.deletedNames); n != r.m.max.deletedNames {

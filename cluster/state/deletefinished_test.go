@@ -42,11 +42,11 @@ func TestDeleteFinished_tasks(t *testing.T) {
 		[]uint32{1}) {
 		t.Errorf("refused were %v, want the second, which runs", refused)
 	}
-	if r.stored(keys.Finished(0, id(1))) || r.m.Referenced("sha256:01") || r.m.blobs.RetainsAny() {
+	if r.stored(keys.Finished(id(1))) || r.m.Referenced("sha256:01") || r.m.blobs.RetainsAny() {
 		t.Error("the finished task is still there, or its blob")
 	}
 	r.entry(&command.Continue{})
-	if r.stored(keys.Result(0, id(1))) || r.stored(keys.Input(0, id(1))) || !r.stored(keys.Input(0, id(2))) {
+	if r.stored(keys.Result(id(1))) || r.stored(keys.Input(id(1))) || !r.stored(keys.Input(id(2))) {
 		t.Error("the wrong records are left")
 	}
 }
@@ -61,7 +61,7 @@ func TestDeleteFinished_deadLetter(t *testing.T) {
 		t.Error("a dead letter cannot be deleted")
 	}
 	r.entry(&command.Continue{})
-	if len(r.m.taskTable.dead)+len(r.m.taskTable.byID) > 0 || r.stored(keys.Finished(0, id(1))) || r.stored(keys.Live(0, id(1))) {
+	if len(r.m.taskTable.dead)+len(r.m.taskTable.byID) > 0 || r.stored(keys.Finished(id(1))) || r.stored(keys.Live(id(1))) {
 		t.Error("the dead letter is still there")
 	}
 }
@@ -86,7 +86,7 @@ func TestDeleteFinished_run(t *testing.T) {
 	}
 	r.entry(&command.Continue{})
 	for _, k := range r.left(runNo(1)) {
-		if k[2] != keys.KindReopened && k[2] != keys.KindPast {
+		if k[0] != keys.KindReopened && k[0] != keys.KindPast {
 			t.Errorf("record %q is left", k)
 		}
 	}
@@ -125,7 +125,7 @@ func TestEndedRun_knowsWhoStartedIt(t *testing.T) {
 	x := r.defers(s, r.submit(1, nil).Effects.Assigned[0], queue.Deferral{}, childRun(1, 1, "mod"))
 	r.complete(s, x.Effects.Assigned[0], done("1"))
 	r.drain()
-	v, err := DecodeRun(r.sink[string(keys.EndedRun(0, childRun(1, 1, "mod").ID))])
+	v, err := DecodeRun(r.sink[string(keys.EndedRun(childRun(1, 1, "mod").ID))])
 	if err != nil || v.Parent != id(1) {
 		t.Errorf("the parent is %s, want %s (%v)", v.Parent, id(1), err)
 	}

@@ -27,7 +27,7 @@ func TestWriteSomeChanges_boundsEachPart(t *testing.T) {
 	const waiting, changing, others, limit = 20_000, 100, 10, 512 // others are records of queues and the like
 	puts := 0
 	r := newRig(t)
-	r.m.entry = entry.New(0, counting{r.sink, &puts})
+	r.m.entry = entry.New(counting{r.sink, &puts})
 	r.submitMany(0, waiting)
 	for part, last := 0, false; !last; part++ {
 		if part > waiting/limit+1 {

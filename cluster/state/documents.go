@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/token"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 	"github.com/windrow-dev/windrow/queue/limit"
@@ -113,11 +114,11 @@ func (dc *documents) storeDocument(c *command.PutDocument) command.Result {
 	always := c.Kind == command.KindModule && c.IfVersion != 0
 	doc, created, gone := dc.catalog.Put(c, dc.entry.Now, always)
 	for _, d := range gone {
-		dc.entry.Delete(keys.Document(dc.entry.Shard, d))
+		dc.entry.Delete(keys.Document(d))
 		dc.blobs.Unref(d.Namespace, documentBlobs(d))
 	}
 	if created || len(gone) > 0 {
-		dc.entry.Put(keys.Document(dc.entry.Shard, doc), doc.Append(nil))
+		dc.entry.Put(keys.Document(doc), codec.Encode(doc))
 		dc.blobs.Ref(doc.Namespace, documentBlobs(doc))
 	}
 	dc.applyDocument(doc)
@@ -137,8 +138,8 @@ func documentBlobs(d *command.Document) []string {
 	case command.KindModule:
 		return append([]string{d.Digest}, d.Attributes.Parts...)
 	case command.KindSchedule:
-		plan, _ := command.DecodeRunTemplate(d.Attributes.RunTemplate) // valid, because admitSchedule has decoded them
-		ask, _ := command.DecodeRunTemplate(d.Attributes.NextTickRun)
+		plan, _ := codec.Decode[command.NewRun](d.Attributes.RunTemplate) // valid, because admitSchedule has decoded them
+		ask, _ := codec.Decode[command.NewRun](d.Attributes.NextTickRun)
 		return append(plan.Part.Blobs(), ask.Part.Blobs()...)
 	}
 	return nil
@@ -150,7 +151,7 @@ func (dc *documents) applyDocument(d *command.Document) {
 	switch d.Kind {
 	case command.KindPool:
 		l := dc.queues.limits.Need(limit.Name{Kind: limit.Pool, Namespace: d.Namespace, Name: d.Name})
-		l.Limit = a.Slots
+		l.Limit = a.PoolSlots
 		dc.queues.matching.Wake(l)
 	case command.KindWorker:
 		dc.sessions.applyWorkerSettings(d.Name)
@@ -190,7 +191,7 @@ func (dc *documents) deleteDocument(c *command.DeleteDocument) command.Result {
 	}
 	for _, d := range dc.catalog.Delete(k, c.Version) {
 		dc.queues.forgetTaskLimits(d)
-		dc.entry.Delete(keys.Document(dc.entry.Shard, d))
+		dc.entry.Delete(keys.Document(d))
 		if d.Workflow != nil {
 			dc.retirePlan(d)
 		}
@@ -266,7 +267,7 @@ func (dc *documents) reencrypt(c *command.Reencrypt) command.Result {
 			continue
 		}
 		doc := dc.catalog.ReplaceBody(k, d.Body)
-		dc.entry.Put(keys.Document(dc.entry.Shard, doc), doc.Append(nil))
+		dc.entry.Put(keys.Document(doc), codec.Encode(doc))
 		if d.Kind == command.KindWebhook {
 			dc.hooks.Reencrypted(doc)
 		}
@@ -343,12 +344,12 @@ func (dc *documents) saveLastVersion(e *catalog.Entry) {
 		dc.deletedNames = slices.Delete(dc.deletedNames, i, i+1) // a restart finds only one for each name
 	}
 	if e.Newest() != nil {
-		dc.entry.Put(keys.LastVersion(dc.entry.Shard, e.Key), command.Ints(int64(e.Last)))
+		dc.entry.Put(keys.LastVersion(e.Key), codec.Encode(&lastVersionRecord{Version: e.Last}))
 		return
 	}
 	e.ForgetAt = dc.entry.After(nameKept)
 	dc.deletedNames = heap.InsertSorted(dc.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames)
-	dc.entry.Put(keys.LastVersion(dc.entry.Shard, e.Key), command.Ints(int64(e.Last), e.ForgetAt))
+	dc.entry.Put(keys.LastVersion(e.Key), codec.Encode(&lastVersionRecord{Version: e.Last, ForgetAt: e.ForgetAt}))
 }
 
 // forgetNames forgets, within the budget, names that are due. They set no
@@ -362,7 +363,7 @@ func (dc *documents) forgetNames() {
 			dc.saveLastVersion(e)
 		} else {
 			dc.catalog.Forget(n.Key)
-			dc.entry.Delete(keys.LastVersion(dc.entry.Shard, n.Key))
+			dc.entry.Delete(keys.LastVersion(n.Key))
 		}
 	}
 }
@@ -374,7 +375,7 @@ func (dc *documents) deleteScheduleOf(namespace, name string) {
 	if s == nil {
 		return
 	}
-	if run, err := command.DecodeRunTemplate(s.doc.Attributes.RunTemplate); err == nil && run.Workflow == name {
+	if run, err := codec.Decode[command.NewRun](s.doc.Attributes.RunTemplate); err == nil && run.Workflow == name {
 		dc.deleteDocument(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: namespace, Name: name})
 	}
 }

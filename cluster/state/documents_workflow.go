@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -73,7 +74,7 @@ func (dc *documents) storeWorkflow(c *command.PutDocument, p *plan) command.Resu
 	p.complete(c.Workflow)
 	dc.entry.Charge(p.size())
 	doc, _, _ := dc.catalog.Put(c, dc.entry.Now, false)
-	dc.entry.Put(keys.Document(dc.entry.Shard, doc), doc.Append(nil))
+	dc.entry.Put(keys.Document(doc), codec.Encode(doc))
 	dc.workflows.updateRunQueue(dc.runTable.runQueueOf(runQueueName{c.Namespace, c.Name, ""}))
 	dc.pruneVersions(catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name})
 	return command.Result{Version: doc.Version, Created: true}
@@ -132,7 +133,7 @@ func (dc *documents) pruneVersions(k catalog.Key) {
 		nodes += dc.runTable.plans[d.Workflow.Plan].size()
 		if d.Live == 0 && i > 0 && (i >= keptVersions || nodes > keptNodes) {
 			dc.catalog.Delete(k, d.Version)
-			dc.entry.Delete(keys.Document(dc.entry.Shard, d))
+			dc.entry.Delete(keys.Document(d))
 			dc.retirePlan(d)
 		}
 	}

@@ -92,7 +92,7 @@ func TestWriteSomeChanges_boundsRuns(t *testing.T) {
 	const runs, limit = 3000, 512
 	puts := 0
 	r := newRig(t)
-	r.m.entry = entry.New(0, counting{r.sink, &puts})
+	r.m.entry = entry.New(counting{r.sink, &puts})
 	for n := range runs {
 		run := childRun(1, 1, "mod")
 		run.ID = queue.ID{0, 0, 0, 0, 0, 4, 0x70, 0, 0x80, byte(n >> 8), byte(n)}

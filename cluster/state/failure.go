@@ -5,6 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -14,21 +15,16 @@ import (
 // ran the failed one again. The result of a task never changes, so its own record stays
 // as it is.
 
-const (
-	failureExpected = 1 << iota
-	failureConsequence
-)
-
 // DecodeFailure decodes the record of a failure. The result does not alias the value.
 func DecodeFailure(id queue.ID, value []byte) (queue.FailedTask, error) {
-	r := command.NewReader(value)
-	flags := r.Byte()
-	s := queue.Spec{Namespace: r.String(), Module: r.String(), Task: r.String(), FullName: r.Bool()}
-	f := queue.FailedTask{ID: id, Namespace: s.Namespace, Module: s.Module, Task: s.Task, Name: s.Name(), Queue: r.String(), At: r.Int(), RemovedAt: r.Int(),
-		Expected: flags&failureExpected != 0, Consequence: flags&failureConsequence != 0}
-	e := command.ReadError(r)
-	f.Type, f.Message = e.Type, queue.ClipText(e.Message, queue.MaxFailureText)
-	return f, r.Err("failure record")
+	r, err := codec.Decode[failureRecord](value)
+	s := queue.Spec{Namespace: r.Namespace, Module: r.Module, Task: r.Task, FullName: r.FullName}
+	f := queue.FailedTask{
+		ID: id, Namespace: r.Namespace, Module: r.Module, Task: r.Task, Name: s.Name(), Queue: r.Queue,
+		At: r.At, RemovedAt: r.RemovedAt, Expected: r.Expected, Consequence: r.Consequence,
+	}
+	f.Type, f.Message = r.Error.Type, queue.ClipText(r.Error.Message, queue.MaxFailureText)
+	return f, err
 }
 
 // retriedFor is the time in nanoseconds for which the machine itself knows that a task was
@@ -42,7 +38,7 @@ const keepsRetried = int64(366 * 24 * 3600e9)
 
 // noteRetried records that a new task runs a failed one again.
 func (rt *runTable) noteRetried(failed, retry queue.ID) {
-	rt.entry.Put(keys.Retried(rt.entry.Shard, failed), slices.Clone(retry[:]))
+	rt.entry.Put(keys.Retried(failed), slices.Clone(retry[:]))
 	rt.entry.Expire(rt.entry.After(keepsRetried), keys.FailureMark(failed), 0)
 	rt.keepReopened(&reopened{id: failed, ended: -1, due: rt.entry.After(retriedFor)})
 }
@@ -51,7 +47,7 @@ func (rt *runTable) noteRetried(failed, retry queue.ID) {
 func (rt *runTable) dismiss(ids []queue.ID) command.Result {
 	for _, id := range ids {
 		rt.entry.Spend()
-		rt.entry.Put(keys.Dismissed(rt.entry.Shard, id), []byte{1})
+		rt.entry.Put(keys.Dismissed(id), []byte{1})
 		rt.entry.Expire(rt.entry.After(keepsRetried), keys.FailureMark(id), 0)
 	}
 	return command.Result{}
@@ -59,8 +55,8 @@ func (rt *runTable) dismiss(ids []queue.ID) command.Result {
 
 // forgetTimeout deletes the failure of a run that had exceeded its timeout, and continues.
 func (rt *runTable) forgetTimeout(run queue.ID) {
-	rt.entry.Delete(keys.Failure(rt.entry.Shard, run))
-	rt.entry.Delete(keys.Dismissed(rt.entry.Shard, run))
+	rt.entry.Delete(keys.Failure(run))
+	rt.entry.Delete(keys.Dismissed(run))
 }
 
 // failedTasks returns the current tasks of those nodes that have failed.

@@ -22,7 +22,7 @@ func (r *rig) fail(n byte, change func(*queue.Spec, *command.Call)) {
 
 func (r *rig) failure(n byte) (f queue.FailedTask, ok bool) {
 	r.t.Helper()
-	raw, ok := r.sink[string(keys.Failure(0, id(n)))]
+	raw, ok := r.sink[string(keys.Failure(id(n)))]
 	if !ok {
 		return f, false
 	}
@@ -63,15 +63,15 @@ func TestRetry_failedTaskRunsAgainOnce(t *testing.T) {
 	r := newRig(t)
 	r.fail(1, nil)
 	retry := func(n byte) command.Code {
-		return r.submit(n, func(_ *queue.Spec, c *command.Call) { c.Replays = id(1) }).Results[0].Code
+		return r.submit(n, func(_ *queue.Spec, c *command.Call) { c.RetryOf = id(1) }).Results[0].Code
 	}
 	if code := retry(2); code != command.OK {
 		t.Fatalf("refused: %s", code)
 	}
-	if as := r.sink[string(keys.Retried(0, id(1)))]; queue.ID(as) != id(2) {
+	if as := r.sink[string(keys.Retried(id(1)))]; queue.ID(as) != id(2) {
 		t.Errorf("retried as %x", as)
 	}
-	if v := r.state(2); v.ReplayOf != id(1) {
+	if v := r.state(2); v.RetryOf != id(1) {
 		t.Errorf("%+v", v)
 	}
 	r.m.WriteChanges()
@@ -82,7 +82,7 @@ func TestRetry_failedTaskRunsAgainOnce(t *testing.T) {
 	if code := retry(3); code != command.CodeConflict {
 		t.Errorf("a second retry: %q", code)
 	}
-	if code := r.submit(4, func(_ *queue.Spec, c *command.Call) { c.Replays = id(2) }).Results[0].Code; code != command.CodeConflict {
+	if code := r.submit(4, func(_ *queue.Spec, c *command.Call) { c.RetryOf = id(2) }).Results[0].Code; code != command.CodeConflict {
 		t.Errorf("a retry of an unfinished task: %q", code)
 	}
 }

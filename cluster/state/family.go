@@ -5,6 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -42,7 +43,7 @@ func (rt *runTable) adopt(t *task, r *run) {
 	r.root = rt.rootOf(t)
 	f := rt.joinFamily(r)
 	f.made += max(r.tasks, 1)
-	rt.entry.Put(keys.ByID(rt.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
+	rt.entry.Put(keys.ByID(keys.KindFamily, f.root), f.record())
 }
 
 // joinFamily adds an unfinished run to its family.
@@ -65,20 +66,22 @@ func (rt *runTable) leaveFamily(r *run) {
 	}
 	if f.runs--; f.runs == 0 {
 		delete(rt.families, f.root)
-		rt.entry.Delete(keys.ByID(rt.entry.Shard, keys.KindFamily, f.root))
+		rt.entry.Delete(keys.ByID(keys.KindFamily, f.root))
 	} else if r.ofFunction {
 		f.made -= max(r.tasks, 1)
-		rt.entry.Put(keys.ByID(rt.entry.Shard, keys.KindFamily, f.root), command.Ints(f.made))
+		rt.entry.Put(keys.ByID(keys.KindFamily, f.root), f.record())
 	}
 }
 
 func (rt *runTable) loadFamily(key, v []byte) error {
-	if len(key) != 3+16 {
-		return fmt.Errorf("%w: family key", command.ErrDamaged)
+	if len(key) != 1+16 {
+		return fmt.Errorf("%w: family key", codec.ErrDamaged)
 	}
-	f := rt.families[queue.ID(key[3:])]
+	f := rt.families[queue.ID(key[1:])]
 	if f == nil {
-		return fmt.Errorf("%w: family without runs", command.ErrDamaged)
+		return fmt.Errorf("%w: family without runs", codec.ErrDamaged)
 	}
-	return command.ReadInts(v, &f.made)
+	record, err := codec.Decode[familyRecord](v)
+	f.made = record.Descendants
+	return err
 }

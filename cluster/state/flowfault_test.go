@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -13,7 +14,7 @@ func TestOverlapCancelsAQueuedRun(t *testing.T) {
 	r := newFlowRig(t, command.WorkflowOptions{MaxRuns: 1}, step("a"))
 	plan := command.NewRun{Workflow: "etl"}
 	r.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "s", Body: []byte("{}"), Digest: "1",
-		Attributes: command.Attributes{RunTemplate: plan.Append(nil), Overlap: command.OverlapCancel}})
+		Attributes: command.Attributes{RunTemplate: codec.Encode(&plan), Overlap: command.OverlapCancel}})
 	for n := byte(1); n < 5; n++ {
 		r.do(&command.Fire{Namespace: "default", Name: "s", Manual: true, Run: runNo(n), Meta: []byte("{}")})
 	}
@@ -112,7 +113,7 @@ func TestTicksOfAPausedWorkflow(t *testing.T) {
 	r := newFlowRig(t, command.WorkflowOptions{}, step("a"))
 	plan := command.NewRun{Workflow: "etl"}
 	r.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "s", Body: []byte("{}"), Digest: "1",
-		Attributes: command.Attributes{RunTemplate: plan.Append(nil), Next: 10}})
+		Attributes: command.Attributes{RunTemplate: codec.Encode(&plan), Next: 10}})
 	for n := byte(1); n <= 2; n++ {
 		r.do(&command.Fire{Namespace: "default", Name: "s", Version: 1, Expected: int64(n) * 10, Tick: int64(n) * 10, Next: int64(n+1) * 10, Run: runNo(n),
 			Meta: []byte("{}")})

@@ -54,7 +54,7 @@ func (r *flowRig) run(n byte) workflow.View {
 	if v, ok := r.m.Run(runNo(n)); ok {
 		return v
 	}
-	v, err := DecodeRun(r.sink[string(keys.EndedRun(0, runNo(n)))])
+	v, err := DecodeRun(r.sink[string(keys.EndedRun(runNo(n)))])
 	if err != nil {
 		r.t.Fatalf("run %d is nowhere", n)
 	}
@@ -112,7 +112,7 @@ func TestClearAfterTheEnd(t *testing.T) {
 	if v := r.want(1, workflow.Success); v.RemovedAt <= was.RemovedAt || v.Clears[0] != 1 {
 		t.Fatalf("%+v", v)
 	}
-	old, _, err := DecodeTask(r.sink[string(keys.Finished(0, a.ID))])
+	old, _, err := DecodeTask(r.sink[string(keys.Finished(a.ID))])
 	if err != nil || old.State != queue.Failure {
 		t.Fatalf("the first attempt's record: %+v %v", old, err)
 	}
@@ -138,7 +138,7 @@ func TestNodesWaitForTheLeader(t *testing.T) {
 	a = r.complete(r.worker, a[0], done("1")).Effects.Assigned
 	r.complete(r.worker, a[0], done(`"yes"`))
 	v = r.m.Deciding()[0]
-	if !v.ResultPending || string(r.sink[string(keys.Result(0, v.ID))]) != `"yes"` {
+	if !v.ResultPending || string(r.sink[string(keys.Result(v.ID))]) != `"yes"` {
 		t.Fatalf("%+v", v)
 	}
 	r.reload()
@@ -148,7 +148,7 @@ func TestNodesWaitForTheLeader(t *testing.T) {
 	}
 	r.complete(r.worker, a[0], done("1"))
 	r.want(1, workflow.Success)
-	no, _, _ := DecodeTask(r.sink[string(keys.Finished(0, runNo(1).Plus(4)))])
+	no, _, _ := DecodeTask(r.sink[string(keys.Finished(runNo(1).Plus(4)))])
 	if no.State != queue.Skipped || no.Cause != v.ID {
 		t.Fatalf("%+v", no)
 	}

@@ -200,7 +200,7 @@ func TestFunction_receivesEachSignalOnce(t *testing.T) {
 	}
 	r.signal("a", "3")
 	r.want("a=3")
-	if r.finish(r.id, done("1")); !r.stored(keys.ByID(0, keys.KindFailedRecord, r.id)) || !r.m.Referenced("failed") || r.m.Referenced("code") {
+	if r.finish(r.id, done("1")); !r.stored(keys.ByID(keys.KindFailedRecord, r.id)) || !r.m.Referenced("failed") || r.m.Referenced("code") {
 		t.Errorf("only the failed record must stay: %q", r.m.Blobs())
 	}
 	r.wantNothingLeft()
@@ -237,7 +237,7 @@ func TestFunction_keepsItsAnswerAndTheResultsOfItsChildren(t *testing.T) {
 	r.loseWorker()
 	r.want("1 of 2")
 	for n := byte(1); n <= 3; n++ {
-		if r.after(1e15); !r.stored(keys.EndedRun(0, childID(n))) || r.stored(keys.EndedRun(0, childID(n-1))) || !r.m.Referenced("large") {
+		if r.after(1e15); !r.stored(keys.EndedRun(childID(n))) || r.stored(keys.EndedRun(childID(n-1))) || !r.m.Referenced("large") {
 			t.Fatalf("exactly the children from %d on must be stored", n)
 		}
 		r.waits(queue.Deferral{Wait: []queue.ID{childID(min(n+1, 3))}, After: 60e9})

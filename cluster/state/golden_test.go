@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 var golden = flag.Bool("golden", false, "write the golden log of a version that is not released")
@@ -55,7 +55,7 @@ func TestGoldenLog(t *testing.T) {
 // of its commands.
 func replayGolden(entries [][]byte) (string, coverage) {
 	sink := memory{}
-	m := New(0, sink)
+	m := New(sink)
 	seen := coverage{}
 	for i, entry := range entries {
 		seen.addEntry(entry, m.Apply(uint64(i+1), bytes.Clone(entry)).Results)
@@ -74,11 +74,8 @@ func readGolden(t *testing.T, version int) (entries [][]byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := command.NewReader(raw)
-	for r.HasMore() {
-		entries = append(entries, bytes.Clone(r.Bytes()))
-	}
-	if err := r.Err("golden log"); err != nil {
+	entries, err = codec.Decode[[][]byte](raw)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return entries
@@ -107,10 +104,7 @@ func sum(s memory) string {
 	keys := slices.Sorted(maps.Keys(s))
 	h := sha256.New()
 	for _, k := range keys {
-		w := command.NewWriter(nil)
-		w.String(k)
-		w.Bytes(s[k])
-		h.Write(w.Done())
+		h.Write(codec.Encode(&[][]byte{[]byte(k), s[k]}))
 	}
 	return hex.EncodeToString(h.Sum(nil))
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -115,13 +116,13 @@ func (w *goldenWriter) documents() {
 // ticks lets a task compute the next tick of a schedule: first none, and then a
 // time.
 func (w *goldenWriter) ticks(s queue.Fence) {
-	plan, err := command.DecodeRunTemplate(planOf("mod"))
+	plan, err := codec.Decode[command.NewRun](planOf("mod"))
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	plan.Part.Specs[0].Namespace = storySpace
 	w.do(&command.PutDocument{Kind: command.KindSchedule, Namespace: storySpace, Name: "asked", Digest: "1", Body: []byte("{}"),
-		Attributes: command.Attributes{RunTemplate: plan.Append(nil), NextTickRun: plan.Append(nil)}})
+		Attributes: command.Attributes{RunTemplate: codec.Encode(&plan), NextTickRun: codec.Encode(&plan)}})
 	for _, said := range []command.SetNextTick{{Fault: "no time"}, {Next: 2e18}} {
 		said.Namespace, said.Name, said.Run = storySpace, "asked", w.id()
 		at := w.do(&command.RequestNextTick{Namespace: storySpace, Name: "asked", Version: 1, Run: said.Run, Meta: []byte("{}"),
@@ -147,7 +148,7 @@ func (w *goldenWriter) checkpoint(s queue.Fence) {
 func (w *goldenWriter) children(s queue.Fence) {
 	_, a := w.submit()
 	at := a.Effects.Assigned[0]
-	run, err := command.DecodeRunTemplate(planOf("mod"))
+	run, err := codec.Decode[command.NewRun](planOf("mod"))
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -268,7 +269,7 @@ func (w *goldenWriter) blobs() {
 
 // backfill controls the runs of a backfill.
 func (w *goldenWriter) backfill() {
-	plan, err := command.DecodeRunTemplate(planOf("mod"))
+	plan, err := codec.Decode[command.NewRun](planOf("mod"))
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -31,13 +32,13 @@ func writeGolden(t *testing.T) {
 			return
 		}
 	}
-	w := &goldenWriter{t: t, log: command.NewWriter(nil), sink: memory{}, seen: coverage{}, now: 1e18}
-	w.m = New(0, w.sink)
+	w := &goldenWriter{t: t, sink: memory{}, seen: coverage{}, now: 1e18}
+	w.m = New(w.sink)
 	w.write()
 	w.m.WriteChanges()
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
-	_, err := z.Write(w.log.Done())
+	_, err := z.Write(codec.Encode(&w.log))
 	if err := errors.Join(err, z.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +70,7 @@ func completeGolden(t *testing.T) (sum string, ok bool) {
 // goldenWriter writes a log that uses everything that commands can do.
 type goldenWriter struct {
 	t     *testing.T
-	log   *command.Writer
+	log   [][]byte
 	m     *Machine
 	sink  memory
 	seen  coverage
@@ -81,7 +82,7 @@ type goldenWriter struct {
 // add writes and applies an entry.
 func (w *goldenWriter) add(entry []byte) Applied {
 	w.index++
-	w.log.Bytes(entry)
+	w.log = append(w.log, entry)
 	defer func() {
 		if p := recover(); p != nil { // the machine stays locked, so rapid must not continue
 			w.t.Fatalf("entry %d panics: %v\n%s", w.index, p, debug.Stack())

@@ -36,12 +36,12 @@ func TestHistory_countsByMinuteAndHour(t *testing.T) {
 		r.now += stats.Minute
 	}
 	first := r.now - 4*stats.Minute
-	minute := r.storedHistory(stats.MinuteKey(0, first))
+	minute := r.storedHistory(stats.MinuteKey(first))
 	if c := minute.Counts(seriesOfMain); minute.Start != first || c.Events[history.Submitted] != 1 || c.Events[history.Failure] != 1 || c.Wait.Max != 2e6 ||
 		c.Run.Sum != 1e6 {
 		t.Errorf("the first minute at %d has %+v", minute.Start, c)
 	}
-	hour := r.storedHistory(stats.HourKey(0, first))
+	hour := r.storedHistory(stats.HourKey(first))
 	if c := hour.Counts(seriesOfMain); hour.Start != first-58*stats.Minute || c.Events[history.Submitted] != 2 || c.Events[history.Success] != 1 {
 		t.Errorf("the finished hour at %d has %+v", hour.Start, c)
 	}
@@ -61,12 +61,12 @@ func TestHistory_idleClusterWritesNothing(t *testing.T) {
 	r.submit(1, nil)
 	r.do(&command.Revoke{Namespace: "default", ID: id(1)})
 	r.m.WriteChanges()
-	before := string(r.sink[string(append(keys.Prefix(0, keys.KindCurrentHistory), 'm'))])
+	before := string(r.sink[string(append(keys.Prefix(keys.KindCurrentHistory), 'm'))])
 	r.now += 3 * stats.Hour
 	r.entry(&command.Continue{})
 	r.m.WriteChanges()
-	if after := string(r.sink[string(append(keys.Prefix(0, keys.KindCurrentHistory), 'm'))]); before == "" || after != before ||
-		r.sink[string(stats.MinuteKey(0, 1e18))] != nil {
+	if after := string(r.sink[string(append(keys.Prefix(keys.KindCurrentHistory), 'm'))]); before == "" || after != before ||
+		r.sink[string(stats.MinuteKey(1e18))] != nil {
 		t.Error("the history was written although nothing happened")
 	}
 }

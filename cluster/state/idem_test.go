@@ -72,7 +72,7 @@ func TestKeysAreBounded(t *testing.T) {
 		r.now++
 	}
 	r.m.WriteChanges()
-	loaded := New(0, r.sink)
+	loaded := New(r.sink)
 	loaded.idem.Limit = 3
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestIdleQueuesGo(t *testing.T) {
 	}
 	r.m.WriteChanges()
 	for k := range r.sink {
-		if (k[2] == keys.KindQueue || k[2] == keys.KindFlow) && strings.Contains(k, "gone") {
+		if (k[0] == keys.KindQueue || k[0] == keys.KindFlow) && strings.Contains(k, "gone") {
 			t.Errorf("still stored: %q", k)
 		}
 	}
@@ -51,7 +51,7 @@ func TestIdleQueuesGo(t *testing.T) {
 		t.Errorf("%d queues left", n)
 	}
 	for k := range r.sink {
-		if k[2] == keys.KindQueue || k[2] == keys.KindFlow {
+		if k[0] == keys.KindQueue || k[0] == keys.KindFlow {
 			t.Errorf("still stored: %q", k)
 		}
 	}

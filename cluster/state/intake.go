@@ -89,18 +89,18 @@ func (in *intake) admit(namespace string, calls *command.Calls) *command.Result 
 		return refused
 	}
 	var seen map[string]bool
-	ids, replays := map[queue.ID]bool{}, map[queue.ID]bool{}
+	ids, retried := map[queue.ID]bool{}, map[queue.ID]bool{}
 	for i := range calls.List {
 		call := &calls.List[i]
 		if in.taskTable.byID[call.ID] != nil || ids[call.ID] {
 			return command.Refuse(command.CodeExists, "task_exists").About(call.ID)
 		}
 		ids[call.ID] = true
-		if !call.Replays.IsZero() {
-			if !in.admission.canRetry(call.Replays) || replays[call.Replays] {
-				return command.Refuse(command.CodeConflict, "not_retryable", call.Replays)
+		if !call.RetryOf.IsZero() {
+			if !in.admission.canRetry(call.RetryOf) || retried[call.RetryOf] {
+				return command.Refuse(command.CodeConflict, "not_retryable", call.RetryOf)
 			}
-			replays[call.Replays] = true
+			retried[call.RetryOf] = true
 		}
 		if call.UniqueKey == "" {
 			continue
@@ -124,7 +124,7 @@ func (in *intake) admit(namespace string, calls *command.Calls) *command.Result 
 func (in *intake) newTask(call *command.Call, s *spec) *task {
 	t := in.tasks.makeTask(call, s)
 	in.sizeTask(t, call.Payload)
-	in.entry.Put(keys.Input(in.entry.Shard, t.id), call.Payload)
+	in.entry.Put(keys.Input(t.id), call.Payload)
 	if call.Client != nil {
 		in.admission.nameTask(s.Namespace, call.Client, t.id)
 	}

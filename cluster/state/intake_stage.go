@@ -6,6 +6,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -232,8 +233,8 @@ func (in *intake) stepStage(g *stage) bool {
 		if g.dropped {
 			in.entry.Spend()
 			in.queues.unlinkTask(t)
-			in.entry.Delete(keys.Input(in.entry.Shard, t.id))
-			in.entry.Delete(keys.Live(in.entry.Shard, t.id))
+			in.entry.Delete(keys.Input(t.id))
+			in.entry.Delete(keys.Live(t.id))
 			continue
 		}
 		t.extra.stage = nil
@@ -262,33 +263,21 @@ func (in *intake) stepStage(g *stage) bool {
 
 func (tt *taskTable) forgetStage(g *stage) {
 	delete(tt.stages, g.id)
-	tt.dirty.deletes = append(tt.dirty.deletes, keys.ByID(tt.entry.Shard, keys.KindStage, g.id))
+	tt.dirty.deletes = append(tt.dirty.deletes, keys.ByID(keys.KindStage, g.id))
 }
 
 func (in *intake) stageChanged(g *stage) {
-	in.entry.Put(keys.ByID(in.entry.Shard, keys.KindStage, g.id), g.record())
-}
-
-func (g *stage) record() []byte {
-	w := command.NewWriter(nil)
-	w.ID(g.id)
-	w.String(g.namespace)
-	w.Uint(uint64(g.parts))
-	w.Bool(g.accepted)
-	w.Bool(g.dropped)
-	w.Int(g.expires)
-	w.Uint(g.order)
-	w.Bytes(g.key[:])
-	return w.Done()
+	in.entry.Put(keys.ByID(keys.KindStage, g.id), g.record())
 }
 
 func (tt *taskTable) loadStage(b []byte) error {
-	r := command.NewReader(b)
-	g := &stage{id: r.ID(), namespace: r.String(), parts: r.Uint32(), accepted: r.Bool(), dropped: r.Bool(), expires: r.Int(), order: r.Uint()}
-	copy(g.key[:], r.Bytes())
-	if err := r.Err("stage"); err != nil {
+	record, err := codec.Decode[stageRecord](b)
+	if err != nil {
 		return err
 	}
-	tt.stages[g.id] = g
+	tt.stages[record.ID] = &stage{
+		id: record.ID, namespace: record.Namespace, parts: record.Parts, accepted: record.Accepted, dropped: record.Dropped,
+		expires: record.Expires, order: record.Order, key: record.Key,
+	}
 	return nil
 }

@@ -21,7 +21,7 @@ type refusing struct {
 }
 
 func (s refusing) Put(k, v []byte) {
-	if s.odd != 0 && (k[2] == keys.KindFinished || k[2] == keys.KindEnded) && k[len(k)-1]%s.odd == 1 {
+	if s.odd != 0 && (k[0] == keys.KindFinished || k[0] == keys.KindEnded) && k[len(k)-1]%s.odd == 1 {
 		panic("refused")
 	}
 	s.memory.Put(k, v)
@@ -40,7 +40,7 @@ type survivor struct {
 
 func newSurvivor(t *rapid.T, odd byte) *survivor {
 	s := &survivor{t: t, sink: refusing{memory{}, odd}, saved: memory{}, skips: map[int]*Isolation{}}
-	s.m = New(0, s.sink)
+	s.m = New(s.sink)
 	return s
 }
 

@@ -26,7 +26,7 @@ func TestItems_expireWithTheirWorkflowRun(t *testing.T) {
 		r.now += d
 		r.entry(&command.Continue{})
 		r.reload()
-		if run, task := r.stored(keys.EndedRun(0, items.ID)), r.stored(keys.Finished(0, item.ID)); run != stored || task != stored || r.m.Referenced(blob) != stored {
+		if run, task := r.stored(keys.EndedRun(items.ID)), r.stored(keys.Finished(item.ID)); run != stored || task != stored || r.m.Referenced(blob) != stored {
 			t.Fatalf("the run is stored: %v, its item: %v, and the result: %v", run, task, r.m.Referenced(blob))
 		}
 	}

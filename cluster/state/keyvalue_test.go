@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -68,12 +69,12 @@ func (r *rig) valueOf(shared bool, key string) string {
 	if shared {
 		task = ""
 	}
-	stored := keyvalue.Key(0, "default", task, key)
+	stored := keyvalue.Key("default", task, key)
 	raw, ok := r.sink[string(stored)]
 	if !ok {
 		return ""
 	}
-	v, err := keyvalue.DecodeValue(raw)
+	v, err := codec.Decode[keyvalue.Value](raw)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func TestState_changesAllOrNone(t *testing.T) {
 	if left := r.m.Namespace("default").Used; left[command.QuotaStateKeys] != 1 || r.valueOf(false, "text") != "1" || r.valueOf(false, "n") != "" {
 		t.Errorf("%d keys are left", left[command.QuotaStateKeys])
 	}
-	if _, ok := r.sink[string(keyvalue.LargeKey(keyvalue.Key(0, "default", "mod.main", "text")))]; ok {
+	if _, ok := r.sink[string(keyvalue.LargeKey(keyvalue.Key("default", "mod.main", "text")))]; ok {
 		t.Error("the large value is still stored")
 	}
 }

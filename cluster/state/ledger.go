@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/workflow"
@@ -251,25 +252,14 @@ func (lg *ledger) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, remo
 	if e == nil {
 		return
 	}
-	var flags byte
-	if slices.Contains(s.Expected, e.Type) {
-		flags |= failureExpected
+	record := failureRecord{
+		Namespace: s.Namespace, Module: s.Module, Task: s.Task, FullName: s.FullName, Queue: s.Queue,
+		At: lg.entry.Now, RemovedAt: removed,
+		Expected:    slices.Contains(s.Expected, e.Type),
+		Consequence: e.Type == queue.ErrDependency || e.Type == queue.ErrMarked,
+		Error:       *e.Clip(queue.MaxFailureText),
 	}
-	if e.Type == queue.ErrDependency || e.Type == queue.ErrMarked {
-		flags |= failureConsequence
-	}
-	e = e.Clip(queue.MaxFailureText)
-	w := command.NewWriter(make([]byte, 0, 96+len(e.Message)))
-	w.Byte(flags)
-	w.String(s.Namespace)
-	w.String(s.Module)
-	w.String(s.Task)
-	w.Bool(s.FullName)
-	w.String(s.Queue)
-	w.Int(lg.entry.Now)
-	w.Int(removed)
-	command.WriteError(w, e)
-	lg.entry.Put(keys.Failure(lg.entry.Shard, id), w.Done())
+	lg.entry.Put(keys.Failure(id), codec.Encode(&record))
 	if removed != 0 {
 		lg.entry.Expire(removed, keys.FailureMark(id), 0)
 	}

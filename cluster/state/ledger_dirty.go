@@ -82,13 +82,13 @@ func (lg *ledger) ReadyQueueChanged(l *match.ReadyQueue) { lg.dirty.queues[l] = 
 // ReadyQueueDropped implements match.Changes.
 func (lg *ledger) ReadyQueueDropped(l *match.ReadyQueue) {
 	delete(lg.dirty.queues, l)
-	lg.dirty.droppedQueues = append(lg.dirty.droppedQueues, keys.Queue(lg.entry.Shard, l.Namespace.Name, l.Name))
+	lg.dirty.droppedQueues = append(lg.dirty.droppedQueues, keys.Queue(l.Namespace.Name, l.Name))
 }
 
 // NamespaceDropped implements match.Changes.
 func (lg *ledger) NamespaceDropped(n *match.Namespace) {
 	delete(lg.dirty.namespaces, n)
-	lg.dirty.droppedQueues = append(lg.dirty.droppedQueues, keys.Queue(lg.entry.Shard, n.Name, ""))
+	lg.dirty.droppedQueues = append(lg.dirty.droppedQueues, keys.Queue(n.Name, ""))
 }
 
 // NamespaceChanged implements match.Changes.

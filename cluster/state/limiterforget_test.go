@@ -16,7 +16,7 @@ func TestLimiters_areForgottenWithTheirModule(t *testing.T) {
 	r := newRig(t)
 	s := r.worker("w", 1)
 	r.module("default", "gone")
-	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "gone", Attributes: command.Attributes{Slots: 1}})
+	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "gone", Attributes: command.Attributes{PoolSlots: 1}})
 	r.do(&command.PutDocument{Kind: command.KindModuleStop, Namespace: "default", Name: "gone"})
 	a := r.submit(1, func(q *queue.Spec, _ *command.Call) {
 		q.Module, q.Pool, q.PoolSlots, q.Rate = "gone", "gone", 1, queue.Rate{N: 1, Per: 3600e9}
@@ -39,7 +39,7 @@ func TestLimiters_areForgottenWithTheirModule(t *testing.T) {
 	}
 	r.m.WriteChanges()
 	for k := range r.sink {
-		if k[2] == keys.KindLimiter && strings.Contains(k, "gone") {
+		if k[0] == keys.KindLimiter && strings.Contains(k, "gone") {
 			t.Errorf("still stored: %q", k)
 		}
 	}

@@ -68,7 +68,7 @@ func pooled(t *testing.T, slots uint32) (r *rig, session queue.Fence, submit fun
 }
 
 func (r *rig) pool(slots uint32) []Assigned {
-	return r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{Slots: slots}}).Effects.Assigned
+	return r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{PoolSlots: slots}}).Effects.Assigned
 }
 
 // A free slot goes to the oldest task that fits, not to a new one.

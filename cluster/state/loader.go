@@ -2,7 +2,7 @@ package state
 
 import (
 	"cmp"
-	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keyvalue"
 	"github.com/windrow-dev/windrow/cluster/state/lost"
 	"github.com/windrow-dev/windrow/cluster/state/throttle"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/workflow"
@@ -83,7 +84,7 @@ func (ld *loader) load(scan Scan) error {
 		{keys.KindAuditHead, ld.audit.Load},
 	}
 	for _, s := range steps {
-		if err := scan(keys.Prefix(ld.entry.Shard, s.kind), s.load); err != nil {
+		if err := scan(keys.Prefix(s.kind), s.load); err != nil {
 			return fmt.Errorf("load records of kind %q: %w", s.kind, err)
 		}
 	}
@@ -126,7 +127,7 @@ func (ld *loader) linkLoaded(tasks []*task, held map[queue.Fence][]*task, scan S
 	}
 	ld.loadRunQueues()
 	ld.runTable.loadHeldBack(tasks)
-	if err := scan(keys.Prefix(ld.entry.Shard, keys.KindBlobSize), ld.blobs.LoadSize); err != nil { // needs all references to blobs
+	if err := scan(keys.Prefix(keys.KindBlobSize), ld.blobs.LoadSize); err != nil { // needs all references to blobs
 		return fmt.Errorf("load sizes of blobs: %w", err)
 	}
 	ld.loadJobs()
@@ -208,33 +209,32 @@ func (ld *loader) loadJobs() {
 }
 
 func (ld *loader) loadMachine(v []byte) error {
-	r := command.NewReader(v)
-	ld.entry.Now = r.Int()
-	seq, jobs, version := r.Int(), r.Int(), r.Int()
+	record, err := codec.Decode[machineRecord](v)
 	switch {
-	case version > int64(ld.max.version):
-		return fmt.Errorf("the data was written by version %d of the state machine, but this program supports up to %d: upgrade it", version, ld.max.version)
-	case version > 0 && version < OldestVersion:
-		return command.ErrOlder
-	}
-	ld.queues.matching.Virtual, ld.sum = r.Int(), uint64(r.Int())
-	ld.sessions.stopping = stopping{uint64(r.Int()), queue.Fence{Index: uint64(r.Int()), Ord: uint32(r.Int())}}
-	if err := r.Err("machine"); err != nil {
+	case errors.Is(err, codec.ErrUnknownField):
+		return fmt.Errorf("the data was written by a version of the state machine after %d: upgrade this program", ld.max.version)
+	case err != nil:
 		return err
+	case record.Version > ld.max.version:
+		return fmt.Errorf("the data was written by version %d of the state machine, but this program supports up to %d: upgrade it",
+			record.Version, ld.max.version)
 	}
-	ld.seq, ld.jobs, ld.version = uint64(seq), uint64(jobs), uint32(version)
+	ld.version, ld.seq, ld.jobs, ld.sum = record.Version, record.Seq, record.Jobs, record.Checksum
+	ld.entry.Now = record.Now
+	ld.queues.matching.Virtual = record.Virtual
+	ld.sessions.stopping = stopping{order: record.StopOrder, next: record.StopNext}
 	return nil
 }
 
 func (ld *loader) loadDocument(key, v []byte, scan Scan) error {
 	names, rest, ok := keys.Names(key, 3)
 	if !ok || len(rest) != 4 {
-		return fmt.Errorf("%w: document key", command.ErrDamaged)
+		return fmt.Errorf("%w: document key", codec.ErrDamaged)
 	}
 	if [4]byte(rest) == [4]byte{} {
 		return ld.loadLastVersion(catalog.Key{Kind: names[0], Namespace: names[1], Name: names[2]}, v)
 	}
-	d, err := command.DecodeDocument(slices.Clone(v))
+	d, err := codec.Decode[command.Document](slices.Clone(v))
 	if err != nil {
 		return err
 	}
@@ -255,82 +255,89 @@ func (ld *loader) loadDocument(key, v []byte, scan Scan) error {
 func (ld *loader) loadLimiter(key, v []byte) error {
 	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) != 1 {
-		return fmt.Errorf("%w: limiter key", command.ErrDamaged)
+		return fmt.Errorf("%w: limiter key", codec.ErrDamaged)
 	}
 	l := ld.queues.limits.Need(limit.Name{Kind: limit.Kind(rest[0]), Namespace: names[0], Name: names[1]})
-	var size, n int64
-	if err := command.ReadInts(v, &size, &n, &l.Rate.Per, &l.Next); err != nil {
+	record, err := codec.Decode[limiterRecord](v)
+	if err != nil {
 		return err
 	}
-	l.Limit, l.Rate.N = uint32(size), uint32(n)
+	l.Limit, l.Rate, l.Next = record.Limit, record.Rate, record.Next
 	return nil
 }
 
 func (ld *loader) loadQueue(key, v []byte) error {
 	names, _, ok := keys.Names(key, 2)
 	if !ok {
-		return fmt.Errorf("%w: queue key", command.ErrDamaged)
+		return fmt.Errorf("%w: queue key", codec.ErrDamaged)
 	}
 	if names[1] == "" {
-		return command.ReadInts(v, &ld.queues.matching.Namespace(names[0]).Tag)
+		record, err := codec.Decode[fairnessRecord](v)
+		ld.queues.matching.Namespace(names[0]).Tag = record.Tag
+		return err
 	}
 	l := ld.queues.matching.ReadyQueue(names[0], names[1])
 	q := ld.queues.queueList(names[0], names[1])
-	var next, to, done, order int64
-	if err := command.ReadInts(v, &l.Virtual, &next, &to, &done, &order, &q.idleAt); err != nil {
+	record, err := codec.Decode[queueRecord](v)
+	if err != nil {
 		return err
 	}
-	l.SetRateNext(next)
-	q.purge.to, q.purge.done, q.purge.order = uint64(to), uint64(done), uint64(order)
+	l.Virtual, q.idleAt = record.Virtual, record.IdleAt
+	l.SetRateNext(record.RateNext)
+	q.purge.to, q.purge.done, q.purge.order = record.PurgeTo, record.PurgeDone, record.PurgeOrder
 	return nil
 }
 
 func (ld *loader) loadFlow(key, v []byte) error {
 	names, _, ok := keys.Names(key, 3)
 	if !ok {
-		return fmt.Errorf("%w: fairness key", command.ErrDamaged)
+		return fmt.Errorf("%w: fairness key", codec.ErrDamaged)
 	}
-	var tag int64
-	if err := command.ReadInts(v, &tag); err != nil {
+	record, err := codec.Decode[fairnessRecord](v)
+	if err != nil {
 		return err
 	}
-	ld.queues.matching.ReadyQueue(names[0], names[1]).LoadFlow(names[2], tag)
+	ld.queues.matching.ReadyQueue(names[0], names[1]).LoadFlow(names[2], record.Tag)
 	return nil
 }
 
 func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error) {
-	r, err := decodeRecord(v)
+	r, err := codec.Decode[taskRecord](v)
 	if err != nil {
 		return nil, err
+	}
+	live := r.Live
+	if live == nil {
+		return nil, fmt.Errorf("%w: task %s has ended", codec.ErrDamaged, r.ID)
 	}
 	var module *command.Document
 	if !r.Spec.IsNode() {
 		module = ld.catalog.Get(documentName(command.KindModule, r.Spec.Namespace, r.Spec.Module)).Version(r.Spec.Version)
 	}
 	t := &task{id: r.ID, spec: ld.queues.internSpec(&r.Spec, module), created: r.CreatedAt, ready: r.ReadyAt,
-		due: r.due, expires: r.ExpiresAt, timerPos: -1, retries: r.retries, delivery: uint16(r.Delivery),
-		state: r.State, flags: r.flags}
-	if r.timer {
+		due: live.Due, expires: r.ExpiresAt, timerPos: -1, retries: live.Retries, delivery: uint16(r.Delivery),
+		state: r.State, flags: live.Flags}
+	if live.Timer {
 		t.timerPos = 0
 	}
-	t.Owner, t.Seq, t.Where, t.By, t.From, t.size = t, r.seq, r.where, r.by, r.from, r.size
-	t.Rank, t.Long = rankOf(t), r.long
-	if r.FairnessKey != "" || r.UniqueKey != "" || r.ConcurrencyKey != "" || len(r.blobs) > 0 || !r.ReplayOf.IsZero() ||
-		!r.ReplayedAs.IsZero() || r.Error != nil || r.Worker != "" || !r.stage.IsZero() || r.Resumes > 0 ||
-		r.Shadow != "" || r.DebounceKey != "" || r.Client != nil || r.decision != nil {
-		t.extra = &extra{fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,
-			blobs: r.blobs, replayOf: r.ReplayOf, replayedAs: r.ReplayedAs, lastError: r.Error, worker: r.Worker,
-			started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage, stage: ld.taskTable.stages[r.stage], deferral: r.deferral,
-			decision: r.decision, resumes: r.Resumes,
-			shadow: r.Shadow, client: r.Client, debounce: r.DebounceKey, since: r.since}
+	t.Owner, t.Seq, t.Where, t.By, t.From, t.size = t, live.Seq, live.Where, live.By, live.From, live.Size
+	t.Rank, t.Long = rankOf(t), live.Long
+	if r.needsExtra() {
+		t.extra = &extra{
+			fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,
+			debounce: r.DebounceKey, since: live.Since, shadow: r.Shadow, client: r.Client,
+			blobs: live.Blobs, stage: ld.taskTable.stages[live.Stage], retryOf: r.RetryOf, retriedAs: r.RetriedAs,
+			lastError: r.Error, worker: r.Worker, started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage,
+			resumes: r.Resumes, deferral: live.Deferral.restore(), decision: live.Decision.restore(),
+		}
 	}
-	if r.continuation != nil {
-		t.ensureExtra().continuation = r.continuation
-		r.continuation.count(ld.ledger, r.Spec.Namespace)
+	if live.Continuation != nil {
+		t.ensureExtra().continuation = live.Continuation.restore()
+		t.extra.continuation.count(ld.ledger, r.Spec.Namespace)
 	}
-	if !r.session.IsZero() {
+	if !live.Session.IsZero() {
 		t.assignment = &assignment{fence: r.Fence}
-		held[r.session] = append(held[r.session], t)
+		held[live.Session] = append(held[live.Session], t)
 	}
 	return t, nil
 }
@@ -369,26 +376,24 @@ func (ld *loader) loadDeferral(t *task) {
 }
 
 func (ld *loader) loadLastVersion(k catalog.Key, v []byte) error {
-	r := command.NewReader(v)
-	last, due := uint32(r.Int()), int64(0)
-	if r.HasMore() {
-		due = r.Int()
-		ld.documents.deletedNames = append(ld.documents.deletedNames, deletedName{due, k}) // sorted after all records are loaded
+	record, err := codec.Decode[lastVersionRecord](v)
+	if err != nil {
+		return err
 	}
-	ld.catalog.LoadLast(k, last, due)
-	return r.Err("last version of a document")
+	if record.ForgetAt != 0 {
+		ld.documents.deletedNames = append(ld.documents.deletedNames, deletedName{record.ForgetAt, k}) // sorted after all records are loaded
+	}
+	ld.catalog.LoadLast(k, record.Version, record.ForgetAt)
+	return nil
 }
 
-func (ld *loader) loadIsolated(key, v []byte) error {
-	rest := key[len(keys.Prefix(ld.entry.Shard, keys.KindIsolated)):]
-	if len(rest) != 8 {
-		return fmt.Errorf("%w: key of an isolated entry", command.ErrDamaged)
+func (ld *loader) loadIsolated(_, v []byte) error {
+	record, err := codec.Decode[IsolatedEntry](v)
+	if err != nil {
+		return err
 	}
-	r := command.NewReader(v)
-	e := IsolatedEntry{Index: binary.BigEndian.Uint64(rest), At: r.Int()}
-	e.All, e.FollowUps, e.Commands, e.Tasks, e.Runs, e.Jobs = r.Bool(), r.Bool(), r.Numbers(), r.IDs(), r.IDs(), r.Bool()
-	ld.isolated = append(ld.isolated, e)
-	return r.Err("isolated entry")
+	ld.isolated = append(ld.isolated, record)
+	return nil
 }
 
 // loadSchedule restores the state of a schedule. Its document is already
@@ -396,45 +401,50 @@ func (ld *loader) loadIsolated(key, v []byte) error {
 func (ld *loader) loadSchedule(key, v []byte) error {
 	names, _, ok := keys.Names(key, 2)
 	if !ok {
-		return fmt.Errorf("%w: schedule key", command.ErrDamaged)
+		return fmt.Errorf("%w: schedule key", codec.ErrDamaged)
 	}
-	r := command.NewReader(v)
+	record, err := codec.Decode[scheduleRecord](v)
+	if err != nil {
+		return err
+	}
 	name := workflow.ScheduleName{Namespace: names[0], Name: names[1]}
-	s := &schedule{name: name, paused: r.Bool(), next: r.Int(), seen: r.Int(), last: r.ID(),
-		fired: r.Uint(), skipped: r.Uint(), missed: r.Uint(), failed: r.Uint()}
-	s.fault, s.wants, s.asked = command.ReadOptionalError(r), r.Bool(), r.ID()
+	s := &schedule{
+		name: name, paused: record.Paused, next: record.Next, seen: record.Seen, heard: record.Heard, last: record.LastRun,
+		fired: record.Fired, skipped: record.Skipped, missed: record.Missed, failed: record.Failed,
+		fault: record.Fault, wants: record.WantsNextTick, asked: record.NextTickRun,
+	}
 	if !s.asked.IsZero() {
 		ld.schedules.nextTickRuns[s.asked] = s
 	}
-	if r.Bool() {
-		s.buffered = &waitingFire{tick: r.Int(), run: r.ID(), meta: slices.Clone(r.Bytes())}
+	if b := record.Buffered; b != nil {
+		s.buffered = &waitingFire{tick: b.Tick, run: b.Run, meta: slices.Clone(b.Meta)}
 		ld.schedules.buffered[s.last] = s
 	}
-	s.heard = r.Int()
 	s.doc = ld.catalog.Get(catalog.Key{Kind: command.KindSchedule, Namespace: name.Namespace, Name: name.Name}).Newest()
 	if s.doc == nil {
-		r.Fail()
+		return fmt.Errorf("%w: schedule without a document", codec.ErrDamaged)
 	}
 	ld.schedules.byName[name] = s
 	ld.schedules.countPlan(s.name.Namespace, storedScheduleSize(s.doc))
-	return r.Err("schedule")
+	return nil
 }
 
 func (ld *loader) loadSession(b []byte) error {
-	r := command.NewReader(b)
-	s := &session{id: r.Fence(), worker: r.String(), incarnation: r.Uint(), queues: r.Strings(), labels: r.Strings(), seq: r.Uint()}
-	s.ID = s.id
-	s.running, s.prefetch, s.Silent, s.opened = r.Uint32(), r.Uint32(), r.Bool(), r.Int()
+	record, err := codec.Decode[sessionRecord](b)
+	if err != nil {
+		return err
+	}
+	s := &session{
+		id: record.ID, worker: record.Worker, incarnation: record.Incarnation, queues: record.Queues, labels: record.Labels,
+		seq: record.Seq, running: record.Running, prefetch: record.Prefetch, opened: record.Opened,
+	}
+	s.ID, s.Silent, s.Namespaces = record.ID, record.Silent, record.Namespaces
 	ld.sessions.grant(s)
-	if r.Bool() {
-		s.ending = &ending{s: s, begun: map[queue.Fence]bool{}, order: r.Uint()}
-		for _, f := range r.Fences() {
+	if e := record.Ending; e != nil {
+		s.ending = &ending{s: s, begun: map[queue.Fence]bool{}, order: e.Order}
+		for _, f := range e.Begun {
 			s.ending.begun[f] = true
 		}
-	}
-	s.Namespaces = r.Strings()
-	if err := r.Err("session"); err != nil {
-		return err
 	}
 	ld.sessions.byID[s.id] = s
 	if s.ending == nil {

@@ -38,7 +38,7 @@ const (
 	shareOfNewWork = 8
 )
 
-// Machine is the state of one shard. Apply, WriteChanges and Load must be
+// Machine is the replicated state. Apply, WriteChanges and Load must be
 // called from one goroutine. The read methods are safe for concurrent use.
 type Machine struct {
 	// Fault lets tests imitate a bug. If it is set, it is called before each command. It can panic, or
@@ -57,19 +57,19 @@ type Machine struct {
 	readers
 }
 
-// New creates an empty machine for a shard. It writes its records to sink.
-func New(shard uint16, sink keys.Sink) *Machine {
+// New creates an empty machine. It writes its records to sink.
+func New(sink keys.Sink) *Machine {
 	m := &Machine{sink: sink}
 	m.max = defaultLimits()
-	m.reset(shard)
+	m.reset()
 	m.readers = newReaders(&m.mu, &m.parts)
 	return m
 }
 
 // reset empties the machine.
-func (m *Machine) reset(shard uint16) {
+func (m *Machine) reset() {
 	m.stalled = false
-	m.init(entry.New(shard, m.sink), m.max)
+	m.init(entry.New(m.sink), m.max)
 }
 
 // Applied holds the results of one log entry.
@@ -242,7 +242,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.RecordAssetEvent:
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.intake.recordAssetEvent(c) })
 	case *command.NoteRun: // deleted together with the run's records
-		m.entry.Put(keys.DecisionState(m.entry.Shard, c.ID.Run()), []byte(c.Text))
+		m.entry.Put(keys.DecisionState(c.ID.Run()), []byte(c.Text))
 		return command.Result{}
 	case *command.DeleteFinished:
 		return m.runs.deleteFinished(c)

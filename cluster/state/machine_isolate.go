@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -25,7 +26,7 @@ type Isolation struct {
 
 	// searching makes a rebuild write records after each command, to find the one
 	// whose record cannot be written.
-	searching bool
+	searching bool `codec:"-"`
 }
 
 // currentStep records what Apply is doing, so that a panic can be attributed to
@@ -106,13 +107,13 @@ func (m *Machine) isolate(index uint64, skip *Isolation) {
 	}
 	e := IsolatedEntry{Index: index, At: m.entry.Now, Isolation: *skip}
 	m.isolated = append(m.isolated, e)
-	m.entry.Put(isolatedKey(m.entry.Shard, index), e.record())
+	m.entry.Put(isolatedKey(index), e.record())
 	if len(m.isolated) <= maxIsolated {
 		return
 	}
 	// An entry that names runs stays in force as long as they exist.
 	if i := slices.IndexFunc(m.isolated, func(e IsolatedEntry) bool { return len(e.Runs) == 0 }); i >= 0 {
-		m.entry.Delete(isolatedKey(m.entry.Shard, m.isolated[i].Index))
+		m.entry.Delete(isolatedKey(m.isolated[i].Index))
 		m.isolated = slices.Delete(m.isolated, i, i+1)
 	}
 }
@@ -138,21 +139,11 @@ func (m *Machine) jobsPaused() (until int64, rest bool) {
 	return 0, false
 }
 
-func isolatedKey(shard uint16, index uint64) []byte {
-	return binary.BigEndian.AppendUint64(keys.Prefix(shard, keys.KindIsolated), index)
+func isolatedKey(index uint64) []byte {
+	return binary.BigEndian.AppendUint64(keys.Prefix(keys.KindIsolated), index)
 }
 
-func (e *IsolatedEntry) record() []byte {
-	w := command.NewWriter(nil)
-	w.Int(e.At)
-	w.Bool(e.All)
-	w.Bool(e.FollowUps)
-	w.Numbers(e.Commands)
-	w.IDs(e.Tasks)
-	w.IDs(e.Runs)
-	w.Bool(e.Jobs)
-	return w.Done()
-}
+func (e *IsolatedEntry) record() []byte { return codec.Encode(e) }
 
 // decode decodes an entry without its isolated commands. It panics if it
 // cannot, with an error that wraps command.ErrNewer if a newer program could.
@@ -163,8 +154,6 @@ func (m *Machine) decode(index uint64, entry []byte, skip *Isolation) command.Ba
 	case err == nil:
 	case errors.Is(err, command.ErrNewer):
 		panic(fmt.Errorf("log entry %d: %w: upgrade this server", index, err))
-	case errors.Is(err, command.ErrOlder):
-		panic(fmt.Errorf("log entry %d: %w", index, err))
 	case skip != nil && skip.All: // not even the entry's time can be decoded
 		return command.Batch{}
 	case errors.As(err, &of):
@@ -198,7 +187,7 @@ func (m *Machine) Rebuild() Rebuild {
 
 // Load replaces the machine's state with the stored records.
 func (b Rebuild) Load(scan Scan) error {
-	b.m.reset(b.m.entry.Shard)
+	b.m.reset()
 	return b.m.loader.load(scan)
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // memory is a keys.Sink that stores records in a map, from which Load can read them.
-// Expiring tasks are stored under a separate key that sorts after all shards.
+// Expiring tasks are stored under a separate key that sorts after all kinds.
 type memory map[string][]byte
 
 const memoryExpiry = "\xff\xffexpiry"
@@ -27,11 +27,11 @@ func (s memory) Put(k, v []byte) {
 }
 func (s memory) Delete(k []byte) { delete(s, string(k)) }
 
-func (s memory) Expire(_ uint16, at int64, id queue.ID, attempts uint32) {
+func (s memory) Expire(at int64, id queue.ID, attempts uint32) {
 	s.expire(at, id, attempts, 0)
 }
 
-func (s memory) ExpireRun(_ uint16, at int64, id queue.ID, tasks uint32) {
+func (s memory) ExpireRun(at int64, id queue.ID, tasks uint32) {
 	s.expire(at, id, tasks, 1)
 }
 
@@ -55,7 +55,7 @@ func (s memory) sweep(now int64) {
 		}
 		id := queue.ID(b[8:])
 		if b[expiryNote-1] == 0 {
-			for _, k := range keys.OfTask(0, id, binary.BigEndian.Uint32(b[24:])) {
+			for _, k := range keys.OfTask(id, binary.BigEndian.Uint32(b[24:])) {
 				delete(s, string(k))
 			}
 			continue
@@ -63,7 +63,7 @@ func (s memory) sweep(now int64) {
 		if s.staysOn(id, now) {
 			continue
 		}
-		for _, prefix := range keys.OfRun(0, id) {
+		for _, prefix := range keys.OfRun(id) {
 			maps.DeleteFunc(s, func(k string, _ []byte) bool { return strings.HasPrefix(k, string(prefix)) })
 		}
 	}
@@ -74,10 +74,10 @@ func (s memory) sweep(now int64) {
 
 // staysOn reports whether an expiring run was reopened in the meantime.
 func (s memory) staysOn(id queue.ID, now int64) bool {
-	if s[string(keys.LiveRun(0, id))] != nil {
+	if s[string(keys.LiveRun(id))] != nil {
 		return true
 	}
-	v, err := DecodeRun(s[string(keys.EndedRun(0, id))])
+	v, err := DecodeRun(s[string(keys.EndedRun(id))])
 	return err == nil && v.RemovedAt > now
 }
 
@@ -92,7 +92,7 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t, sink: memory{}, now: 1e18}
-	r.m = New(0, r.sink)
+	r.m = New(r.sink)
 	r.do(&command.SetVersion{Version: Version})
 	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
 		Attributes: command.Attributes{Tasks: []string{"main"}}})
@@ -102,10 +102,11 @@ func newRig(t *testing.T) *rig {
 func (r *rig) entry(cmds ...command.Command) Applied {
 	r.index++
 	r.sink.sweep(r.m.entry.Now) // expired since the last entry
-	b := command.AppendBatch(nil, r.now, len(cmds))
+	var encoded [][]byte
 	for _, c := range cmds {
-		b = command.AppendCommand(b, command.Encode(0, c))
+		encoded = append(encoded, command.Encode(c))
 	}
+	b := command.EncodeBatch(r.now, encoded...)
 	return r.m.Apply(r.index, b)
 }
 
@@ -155,7 +156,7 @@ func TestSubmitRunsToSuccess(t *testing.T) {
 	if len(c.Effects.Assigned) != 1 || c.Effects.Assigned[0].ID != id(2) {
 		t.Fatalf("the freed slot went to %+v", c.Effects.Assigned)
 	}
-	v, result, err := DecodeTask(r.sink[string(keys.Finished(0, id(1)))])
+	v, result, err := DecodeTask(r.sink[string(keys.Finished(id(1)))])
 	if err != nil || v.State != queue.Success || string(result) != "1" || v.Attempt != 1 || v.Delivery != 1 {
 		t.Fatalf("stored %+v %q %v", v, result, err)
 	}
@@ -172,7 +173,7 @@ func TestLoadGoesOn(t *testing.T) {
 	r.submit(2, func(q *queue.Spec, c *command.Call) { c.Countdown = 5e9 })
 	r.submit(3, nil)
 	r.m.WriteChanges()
-	m := New(0, r.sink)
+	m := New(r.sink)
 	if err := m.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}
@@ -193,7 +194,7 @@ func TestLoadGoesOn(t *testing.T) {
 
 // emptyLike returns an empty machine with the limits of m.
 func emptyLike(m *Machine, sink keys.Sink) *Machine {
-	empty := New(0, sink)
+	empty := New(sink)
 	empty.max, empty.assets.Limit = m.max, m.assets.Limit
 	return empty
 }

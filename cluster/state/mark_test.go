@@ -92,7 +92,7 @@ func TestRun_saysWhyItWasStopped(t *testing.T) {
 			r.complete(r.worker, held[0], failed(queue.ErrRevoked))
 			r.drain()
 			for place := range uint32(2) { // a task that ran, and one that never started
-				v, _, err := DecodeTask(r.sink[string(keys.Finished(0, runNo(1).Plus(place+1)))])
+				v, _, err := DecodeTask(r.sink[string(keys.Finished(runNo(1).Plus(place+1)))])
 				if err != nil || v.State != queue.Revoked || !strings.Contains(v.Error.Message, c.says) {
 					t.Errorf("task %d is %s: %+v, want %q; %v", place, v.State, v.Error, c.says, err)
 				}

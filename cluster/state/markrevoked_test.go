@@ -25,7 +25,7 @@ func TestMark_keepsRevokedNodes(t *testing.T) {
 			t.Errorf("queued %v: %d tasks run, want only report", queued, len(again))
 		}
 		for k := range r.sink {
-			if k[2] == keys.KindRevoked {
+			if k[0] == keys.KindRevoked {
 				t.Errorf("queued %v: a record of revoked tasks is left", queued)
 			}
 		}
@@ -53,7 +53,7 @@ func TestRevokedNode_leavesTheSameChecksumAfterACheckpoint(t *testing.T) {
 // wasInterrupted reports whether a mark would run a task that has ended as revoked.
 func (r *rig) wasInterrupted(id queue.ID) bool {
 	r.t.Helper()
-	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, id))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(id))])
 	if err != nil || v.State != queue.Revoked {
 		r.t.Fatal(v.State, err)
 	}

@@ -69,7 +69,7 @@ func TestDependsOnPast_looksAtTheRightRun(t *testing.T) {
 			r.finish(r.startFor(1, 3, false), 1)
 			r.finish(r.startFor(2, 4, false))
 			v := r.want(2, workflow.Failed)
-			task, _, _ := DecodeTask(r.sink[string(keys.Finished(0, v.Cause))])
+			task, _, _ := DecodeTask(r.sink[string(keys.Finished(v.Cause))])
 			if !strings.Contains(task.Error.Message, runNo(1).String()) {
 				r.t.Fatalf("%+v", task.Error)
 			}

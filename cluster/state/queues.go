@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 	"github.com/windrow-dev/windrow/queue/history"
@@ -206,7 +207,7 @@ func (tt *taskTable) loadIdle() {
 }
 
 func (qs *queues) internSpec(s *queue.Spec, doc *command.Document) *spec {
-	return qs.specOf(string(command.AppendSpec(nil, s)), s, doc)
+	return qs.specOf(string(codec.Encode(s)), s, doc)
 }
 
 // specOf works like internSpec for a spec whose encoding is known.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -120,7 +121,7 @@ func TestQuotas_schedules(t *testing.T) {
 		run := mapOf(1, 1)
 		run.Part.Specs[0].Namespace = namespace
 		return r.entry(&command.PutDocument{Kind: command.KindSchedule, Namespace: namespace, Name: name, Digest: name, Body: []byte("{}"),
-			Attributes: command.Attributes{Next: r.now + 1e12, RunTemplate: run.Append(nil)}})
+			Attributes: command.Attributes{Next: r.now + 1e12, RunTemplate: codec.Encode(&run)}})
 	}
 	r.module("other", "mod")
 	if a := put("default", "a"); a.Results[0].Code != command.OK {

@@ -202,7 +202,7 @@ func TestQuotaWait_failsNodesThatWaitForEachOther(t *testing.T) {
 	}
 	failed := ""
 	for k, v := range r.sink {
-		if x, _, err := DecodeTask(v); k[2] == keys.KindFinished && err == nil && x.Error != nil {
+		if x, _, err := DecodeTask(v); k[0] == keys.KindFinished && err == nil && x.Error != nil {
 			failed += x.Error.Message + "\n"
 		}
 	}

@@ -173,7 +173,7 @@ func (rd *taskReader) Workers() []queue.WorkerView {
 		if s.ending == nil {
 			out = append(out, queue.WorkerView{Session: s.id, Worker: s.worker, Incarnation: s.incarnation, Queues: s.queues, Namespaces: s.Namespaces,
 				Labels: s.labels, Running: s.Running, Prefetch: s.Prefetch, Outstanding: s.Outstanding, Silent: s.Silent, OpenedAt: s.opened,
-				RequestedSlots: s.running, Limit: rd.sessions.workerSettings(s.worker).Slots, Drained: rd.sessions.workerSettings(s.worker).Paused})
+				RequestedSlots: s.running, Limit: rd.sessions.workerSettings(s.worker).Concurrency, Drained: rd.sessions.workerSettings(s.worker).Paused})
 		}
 	}
 	return out
@@ -205,7 +205,7 @@ func (rd *taskReader) Pools(namespace string) []queue.PoolView {
 	defer rd.mu.RUnlock()
 	var out []queue.PoolView
 	for _, d := range rd.catalog.List(command.KindPool, namespace, "", 1<<30) {
-		v := queue.PoolView{Namespace: namespace, Name: d.Name, Slots: d.Attributes.Slots}
+		v := queue.PoolView{Namespace: namespace, Name: d.Name, Slots: d.Attributes.PoolSlots}
 		if l := rd.queues.limits.Get(limit.Name{Kind: limit.Pool, Namespace: namespace, Name: d.Name}); l != nil {
 			v.Used, v.Waiting = l.Used, rd.queues.matching.Waiting(l)
 		}
@@ -454,7 +454,7 @@ func (rd *taskReader) Continuation(id queue.ID) (c Continuation) {
 	if w := f.wait; w != nil {
 		c.Waited, c.Runs, c.Open, c.Cancelled = true, w.runs, w.open, w.cancelled
 		if i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return s.number == w.signal }); i >= 0 {
-			c.Signal, c.SignalKey = f.inbox[i].name, keys.Signal(rd.entry.Shard, id, w.signal)
+			c.Signal, c.SignalKey = f.inbox[i].name, keys.Signal(id, w.signal)
 		}
 	}
 	return c

@@ -27,13 +27,13 @@ type wordSink struct {
 
 func (s wordSink) Put(key, value []byte) {
 	if words := sentence.Find(value); words != nil && !bytes.Contains(s.log, words) {
-		s.t.Errorf("a record of kind %q contains %q: store a queue.Reason", key[2], words)
+		s.t.Errorf("a record of kind %q contains %q: store a queue.Reason", key[0], words)
 	}
 }
 
 func TestRecords_containNoSentences(t *testing.T) {
 	entries := readGolden(t, Version)
-	m := New(0, wordSink{memory{}, t, slices.Concat(entries...)})
+	m := New(wordSink{memory{}, t, slices.Concat(entries...)})
 	for i, entry := range entries {
 		m.Apply(uint64(i+1), bytes.Clone(entry))
 		m.WriteChanges()
@@ -63,7 +63,7 @@ func TestCode_containsNoSentences(t *testing.T) {
 		switch n := n.(type) {
 		case *ast.CallExpr:
 			name := types.ExprString(n.Fun)
-			return name != "fmt.Errorf" && name != "panic" && !strings.HasSuffix(name, ".Err")
+			return name != "fmt.Errorf" && name != "panic"
 		case *ast.KeyValueExpr:
 			if types.ExprString(n.Key) == "Message" {
 				t.Errorf("%s sets a message: use queue.NewError", at)

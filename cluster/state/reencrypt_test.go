@@ -38,7 +38,7 @@ func TestReencrypt_changesNothingElse(t *testing.T) {
 	before, _ := r.m.Document(command.KindSecret, "default", "a", 0)
 	r.do(&command.Reencrypt{Documents: list})
 	r.m.WriteChanges()
-	loaded := New(0, r.sink)
+	loaded := New(r.sink)
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestStage_refusedRunSurvivesReload(t *testing.T) {
 	for range 10 {
 		r.entry(&command.Continue{})
 	}
-	if len(r.m.runTable.byID)+len(r.m.taskTable.byID)+len(r.m.taskTable.stages) > 0 || sink[string(keys.LiveRun(0, childID(1)))] != nil {
+	if len(r.m.runTable.byID)+len(r.m.taskTable.byID)+len(r.m.taskTable.stages) > 0 || sink[string(keys.LiveRun(childID(1)))] != nil {
 		t.Error("something of it is left")
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
@@ -106,9 +107,9 @@ func (g *generator) calls(namespace string, limit int) command.Calls {
 		}
 		g.pace(&call)
 		if dead := g.dead(); len(dead) > 0 && g.pick("replay", "no", "yes") == "yes" {
-			call.Replays = rapid.SampledFrom(dead).Draw(g.t, "dead")
+			call.RetryOf = rapid.SampledFrom(dead).Draw(g.t, "dead")
 		} else if len(g.ids) > 0 && g.pick("retry", "no", "no", "no", "yes") == "yes" {
-			call.Replays = rapid.SampledFrom(g.ids).Draw(g.t, "retried") // refused if it has not ended
+			call.RetryOf = rapid.SampledFrom(g.ids).Draw(g.t, "retried") // refused if it has not ended
 		}
 		c.Specs = append(c.Specs, s)
 		c.List = append(c.List, call)
@@ -203,7 +204,7 @@ func (g *generator) command() command.Command {
 		return g.endCommand()
 	case "worker":
 		return &command.PutDocument{Kind: command.KindWorker, Name: g.pick("worker", "w1", "w2"),
-			Attributes: command.Attributes{Paused: g.pick("paused", "no", "no", "yes") == "yes", Slots: uint32(rapid.IntRange(0, 2).Draw(g.t, "cap"))}}
+			Attributes: command.Attributes{Paused: g.pick("paused", "no", "no", "yes") == "yes", Concurrency: uint32(rapid.IntRange(0, 2).Draw(g.t, "cap"))}}
 	case "hold":
 		return &command.MarkSessionSilent{Session: g.session(), Silent: g.pick("hold", "no", "yes") == "yes"}
 	case "revoke":
@@ -217,7 +218,7 @@ func (g *generator) command() command.Command {
 		}
 	case "pool":
 		return &command.PutDocument{Kind: command.KindPool, Namespace: g.namespace(), Name: "p",
-			Attributes: command.Attributes{Slots: uint32(rapid.IntRange(2, 4).Draw(g.t, "slots"))}}
+			Attributes: command.Attributes{PoolSlots: uint32(rapid.IntRange(2, 4).Draw(g.t, "slots"))}}
 	case "queue":
 		return g.queueCommand()
 	case "stage":
@@ -357,17 +358,17 @@ func firstEntry(version uint32) []byte {
 		&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
 			Attributes: command.Attributes{Tasks: []string{"main"}}},
 		&command.PutDocument{Kind: command.KindModule, Namespace: "other", Name: "mod", Digest: "sha256:00", Attributes: command.Attributes{Tasks: []string{"main"}}},
-		&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{Slots: 2}},
-		&command.PutDocument{Kind: command.KindPool, Namespace: "other", Name: "p", Attributes: command.Attributes{Slots: 2}},
+		&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{PoolSlots: 2}},
+		&command.PutDocument{Kind: command.KindPool, Namespace: "other", Name: "p", Attributes: command.Attributes{PoolSlots: 2}},
 		&command.OpenSession{Worker: "w1"})
 }
 
 func entryOf(now int64, cmds ...command.Command) []byte {
-	b := command.AppendBatch(nil, now, len(cmds))
+	var encoded [][]byte
 	for _, c := range cmds {
-		b = command.AppendCommand(b, command.Encode(0, c))
+		encoded = append(encoded, command.Encode(c))
 	}
-	return b
+	return command.EncodeBatch(now, encoded...)
 }
 
 // TestReplayAndReload applies a random log to two machines. One is kept, and
@@ -386,7 +387,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 		small.runBudget, small.idleVisits, small.blobsPerHold, small.freeResumes, small.version = 3, 2, 1, 1, Version+1
 		small.entryBudget = rapid.SampledFrom([]int{1, 4, 10, maxTransitions}).Draw(rt, "budget")
 		sinkA, sinkB := memory{}, memory{}
-		a, b := New(0, sinkA), New(0, sinkB)
+		a, b := New(sinkA), New(sinkB)
 		a.max, b.max = small, small
 		g := &generator{t: rt, verbs: verbs, parts: map[queue.ID]uint32{}, dead: func() []queue.ID { return deadOf(a) },
 			deciding: func() []queue.View { return a.Deciding() }, schedules: func() []workflow.ScheduleView { return a.Schedules("") },
@@ -441,7 +442,7 @@ func replayAndReload(t *testing.T, verbs []string) {
 			}
 			if rapid.IntRange(0, 4).Draw(rt, "reload") == 0 {
 				b.WriteChanges()
-				b = New(0, sinkB)
+				b = New(sinkB)
 				b.max = small
 				if err := b.Load(scanOf(sinkB)); err != nil {
 					rt.Fatal(err)
@@ -477,9 +478,9 @@ func show(a Applied) string {
 func difference(a, b memory) string {
 	for k, v := range a {
 		if w, ok := b[k]; !ok || !bytes.Equal(v, w) {
-			if len(k) > 2 && (k[2] == keys.KindLive || k[2] == keys.KindFinished) {
-				x, _ := decodeRecord(v)
-				y, _ := decodeRecord(w)
+			if len(k) > 0 && (k[0] == keys.KindLive || k[0] == keys.KindFinished) {
+				x, _ := codec.Decode[taskRecord](v)
+				y, _ := codec.Decode[taskRecord](w)
 				return fmt.Sprintf("task:\n%+v\n%+v", x, y)
 			}
 			return fmt.Sprintf("key %q: %q against %q (there: %v)", k, v, w, ok)

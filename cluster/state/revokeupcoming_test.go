@@ -14,7 +14,7 @@ func (r *rig) stateOf(id queue.ID) queue.State {
 	if v, ok := r.m.Task(id); ok {
 		return v.State
 	}
-	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, id))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(id))])
 	if err != nil {
 		return 0
 	}
@@ -91,7 +91,7 @@ func TestRevoke_beforeItsTurn(t *testing.T) {
 					t.Error("the run goes on")
 				}
 				for k := range r.sink {
-					if k[2] == keys.KindRevoked {
+					if k[0] == keys.KindRevoked {
 						t.Error("a record of revoked tasks is left")
 					}
 				}

@@ -20,7 +20,7 @@ func (r *rig) state(n byte) queue.View {
 	if v, ok := r.m.Task(id(n)); ok {
 		return v
 	}
-	raw, ok := r.sink[string(keys.Finished(0, id(n)))]
+	raw, ok := r.sink[string(keys.Finished(id(n)))]
 	if !ok {
 		r.t.Fatalf("task %d is nowhere", n)
 	}
@@ -83,11 +83,11 @@ func TestLostWorkerCostsADelivery(t *testing.T) {
 	if q, _ := r.m.Queue("default", "default"); q.Dead != 1 || q.Pending != 0 {
 		t.Fatalf("%+v", q)
 	}
-	r.submit(2, func(_ *queue.Spec, c *command.Call) { c.Replays = id(1) })
-	if v := r.state(1); v.ReplayedAs != id(2) || v.State != queue.Failure {
+	r.submit(2, func(_ *queue.Spec, c *command.Call) { c.RetryOf = id(1) })
+	if v := r.state(1); v.RetriedAs != id(2) || v.State != queue.Failure {
 		t.Fatalf("%+v", v)
 	}
-	if x := r.submit(3, func(_ *queue.Spec, c *command.Call) { c.Replays = id(1) }); x.Results[0].Code != command.CodeConflict {
+	if x := r.submit(3, func(_ *queue.Spec, c *command.Call) { c.RetryOf = id(1) }); x.Results[0].Code != command.CodeConflict {
 		t.Fatal("replayed twice")
 	}
 }
@@ -419,7 +419,7 @@ func TestReplayOfTheSameTwiceIsRefused(t *testing.T) {
 	a := r.submit(1, func(q *queue.Spec, _ *command.Call) { q.MaxDeliveries = 1 }).Effects.Assigned[0]
 	r.do(&command.EndSession{Session: s, Begun: []queue.Fence{a.Fence}})
 	twice := command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}, List: []command.Call{
-		{ID: id(2), Replays: id(1), Payload: []byte{1, 0}}, {ID: id(3), Replays: id(1), Payload: []byte{1, 0}}}}
+		{ID: id(2), RetryOf: id(1), Payload: []byte{1, 0}}, {ID: id(3), RetryOf: id(1), Payload: []byte{1, 0}}}}
 	if x := r.entry(&command.Submit{Namespace: "default", Calls: twice}).Results[0]; x.Code != command.CodeConflict {
 		t.Fatalf("%+v", x)
 	}
@@ -427,7 +427,7 @@ func TestReplayOfTheSameTwiceIsRefused(t *testing.T) {
 	if x := r.entry(&command.Submit{Namespace: "default", Calls: same}).Results[0]; x.Code != command.CodeExists {
 		t.Fatalf("the same id twice: %+v", x)
 	}
-	if v := r.state(1); !v.Dead || !v.ReplayedAs.IsZero() {
+	if v := r.state(1); !v.Dead || !v.RetriedAs.IsZero() {
 		t.Fatalf("%+v", v)
 	}
 }
@@ -439,7 +439,7 @@ func TestReplayByStages(t *testing.T) {
 	r.do(&command.EndSession{Session: s, Begun: []queue.Fence{a.Fence}})
 	calls := func(n byte) command.Calls {
 		return command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")},
-			List: []command.Call{{ID: id(n), Replays: id(1), Payload: []byte{1, 0}}}}
+			List: []command.Call{{ID: id(n), RetryOf: id(1), Payload: []byte{1, 0}}}}
 	}
 	for n := byte(2); n <= 3; n++ {
 		r.do(&command.Stage{Namespace: "default", Stage: queue.ID{n}, Calls: calls(n)})
@@ -447,7 +447,7 @@ func TestReplayByStages(t *testing.T) {
 	for n := byte(2); n <= 3; n++ {
 		r.do(&command.SubmitStaged{Namespace: "default", Stage: queue.ID{n}, Parts: 1})
 	}
-	if v := r.state(1); v.ReplayedAs != id(2) {
+	if v := r.state(1); v.RetriedAs != id(2) {
 		t.Fatalf("%+v", v)
 	}
 	if v := r.state(3); v.State != queue.Revoked {
@@ -480,7 +480,7 @@ func TestBatchSentAgain(t *testing.T) {
 func TestWakesAreBounded(t *testing.T) {
 	r := newRig(t)
 	pool := func(slots uint32) *command.PutDocument {
-		return &command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{Slots: slots}}
+		return &command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{PoolSlots: slots}}
 	}
 	r.do(pool(1))
 	r.worker("w", 1)

@@ -26,7 +26,7 @@ func (g *generator) part(namespace string, before uint32, limit int) command.Gra
 	for i := range calls.List {
 		at := before + uint32(i)
 		n := command.GraphNode{Call: calls.List[i]}
-		n.Call.ID, n.Call.Replays, n.From = queue.ID{}, queue.ID{}, workflow.NoNode
+		n.Call.ID, n.Call.RetryOf, n.From = queue.ID{}, queue.ID{}, workflow.NoNode
 		n.Kind = workflow.Kind(rapid.IntRange(0, 2).Draw(g.t, "kind"))
 		n.Rule = workflow.Rule(rapid.IntRange(0, int(workflow.OwnFailed)).Draw(g.t, "rule"))
 		n.Callback = g.pick("callback", "no", "no", "yes") == "yes"

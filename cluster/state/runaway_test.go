@@ -24,7 +24,7 @@ func TestTasksSpawnOneAnotherSoDeep(t *testing.T) {
 	}
 	x := r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: a[0].ID, Fence: a[0].Fence,
 		Runs: []command.NewRun{childRun(maxDepth+1, 1, "mod")}, Outcome: done("1")}}})
-	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, a[0].ID))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(a[0].ID))])
 	if err != nil || len(x.Effects.Assigned) != 0 || v.State != queue.Failure || v.Error.Type != errTooDeep || len(r.m.Runs()) != 0 {
 		t.Errorf("one deeper: %+v, %v", v, err)
 	}

@@ -25,7 +25,7 @@ func TestCancelGoesOnAtItsPlace(t *testing.T) {
 	r.do(&command.ControlRun{Namespace: "default", ID: run.ID, Action: command.ActionCancel})
 	r.drain()
 	r.m.WriteChanges()
-	loaded := New(0, r.sink)
+	loaded := New(r.sink)
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestManyBlobsOfARun(t *testing.T) {
 		t.Error("all in one entry")
 	}
 	for k, v := range r.sink {
-		if k[2] == keys.KindBlob && len(v) > 64<<10 {
+		if k[0] == keys.KindBlob && len(v) > 64<<10 {
 			t.Fatalf("a record of %d bytes", len(v))
 		}
 	}

@@ -41,7 +41,7 @@ func (r *rig) stored(key []byte) bool {
 func TestDeadLetterStaysWithItsRun(t *testing.T) {
 	for name, leave := range map[string]func(*rig, queue.ID){
 		"replayed": func(r *rig, dead queue.ID) {
-			r.submit(9, func(_ *queue.Spec, c *command.Call) { c.Replays, c.Countdown = dead, 1e18 })
+			r.submit(9, func(_ *queue.Spec, c *command.Call) { c.RetryOf, c.Countdown = dead, 1e18 })
 		},
 		"lapsed": func(r *rig, _ queue.ID) { r.now += queue.DefaultDeadTTL },
 	} {
@@ -64,7 +64,7 @@ func TestDeadLetterStaysWithItsRun(t *testing.T) {
 			if len(x.Effects.Assigned) != 0 {
 				t.Errorf("after a restart %s runs", x.Effects.Assigned[0].ID)
 			}
-			raw := r.sink[string(keys.EndedRun(0, childID(1)))]
+			raw := r.sink[string(keys.EndedRun(childID(1)))]
 			if v, err := DecodeRun(raw); err != nil || v.State != workflow.Failed || v.Cause != first.ID {
 				t.Errorf("the run: %+v, %v", v, err)
 			}
@@ -83,7 +83,7 @@ func TestRunOutlastsItsDeadLetters(t *testing.T) {
 	if _, alive := r.m.Run(childID(1)); alive {
 		t.Fatal("the run goes on")
 	}
-	records := [][]byte{keys.Graph(0, childID(1), 0), keys.Finished(0, held[0].ID), keys.EndedRun(0, childID(1))}
+	records := [][]byte{keys.Graph(childID(1), 0), keys.Finished(held[0].ID), keys.EndedRun(childID(1))}
 	r.now += queue.DefaultDeadTTL - 1
 	r.reload()
 	r.entry(&command.Continue{})
@@ -94,12 +94,12 @@ func TestRunOutlastsItsDeadLetters(t *testing.T) {
 	}
 	r.now++
 	r.entry(&command.Continue{})
-	if _, dead := r.m.Task(first.ID); dead || !r.stored(keys.Finished(0, first.ID)) {
+	if _, dead := r.m.Task(first.ID); dead || !r.stored(keys.Finished(first.ID)) {
 		t.Errorf("lapsed, its record: dead %v", dead)
 	}
 	r.now += 3600e9
 	r.entry(&command.Continue{})
-	for _, k := range append(records, keys.Finished(0, first.ID)) {
+	for _, k := range append(records, keys.Finished(first.ID)) {
 		if r.stored(k) {
 			t.Errorf("%q stays for ever", k)
 		}
@@ -116,7 +116,7 @@ func TestLateLapseLeavesNothing(t *testing.T) {
 	r.now += queue.DefaultDeadTTL + 2*3600e9
 	r.sink.sweep(r.now)
 	r.entry(&command.Continue{})
-	if _, dead := r.m.Task(first.ID); dead || r.stored(keys.Finished(0, first.ID)) {
+	if _, dead := r.m.Task(first.ID); dead || r.stored(keys.Finished(first.ID)) {
 		t.Errorf("dead %v, or its record stays", dead)
 	}
 }
@@ -124,7 +124,7 @@ func TestLateLapseLeavesNothing(t *testing.T) {
 // A pool cannot be deleted while a task of a run may need it.
 func TestPoolOfARunStays(t *testing.T) {
 	r := newRig(t)
-	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{Slots: 2}})
+	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{PoolSlots: 2}})
 	s := r.worker("w", 1)
 	run := childRun(1, 2, "mod")
 	pooled := queue.DefaultSpec("default", "mod", "main")
@@ -206,11 +206,11 @@ func TestResultWaitsForTheDecision(t *testing.T) {
 	r.complete(s, x.Effects.Assigned[0], done("1"))
 	r.now += 3600e9 - 1
 	r.entry(&command.Continue{})
-	if len(r.m.Deciding()) != 1 || !r.stored(keys.Finished(0, childID(1).Plus(1))) || !r.stored(keys.EndedRun(0, childID(1))) {
+	if len(r.m.Deciding()) != 1 || !r.stored(keys.Finished(childID(1).Plus(1))) || !r.stored(keys.EndedRun(childID(1))) {
 		t.Error("the result is gone before it was read")
 	}
 	r.now++
-	if r.stored(keys.EndedRun(0, childID(1))) {
+	if r.stored(keys.EndedRun(childID(1))) {
 		t.Error("it stays for ever")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -139,7 +140,7 @@ func (rs *runs) pin(r *run, specs []queue.Spec) {
 		if module != nil {
 			useVersion(&s.Spec, module)
 		}
-		s.key = string(command.AppendSpec(nil, &s.Spec))
+		s.key = string(codec.Encode(&s.Spec))
 		r.specs = append(r.specs, s)
 	}
 	if r.plan.shared {
@@ -200,7 +201,7 @@ func (rs *runs) forgetRun(r *run) {
 	rs.runTable.leaveFamily(r)
 	rs.remeasureRun(r, 0, 0, 0)
 	delete(rs.runTable.byID, r.id)
-	rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindRun, r.id))
+	rs.entry.Delete(keys.ByID(keys.KindRun, r.id))
 }
 
 // newRuns creates the runs of a command with their graphs, all or none.

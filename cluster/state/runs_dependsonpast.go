@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -58,7 +58,7 @@ func (rt *runTable) enterPast(r *run, alone bool) {
 		if first.pos >= 0 { // a restarted server would not have it there
 			rt.pastsToCheck.Remove(first)
 		}
-		rt.dirty.deletes = append(rt.dirty.deletes, first.key(rt.entry.Shard))
+		rt.dirty.deletes = append(rt.dirty.deletes, first.key())
 		delete(rt.dirty.pasts, first)
 		first.forgotten = true
 		list = list[1:]
@@ -197,7 +197,7 @@ func (rt *runTable) forgetPasts(of runQueueName) {
 			rt.pastsToCheck.Remove(p)
 		}
 		delete(rt.dirty.pasts, p)
-		rt.dirty.deletes = append(rt.dirty.deletes, p.key(rt.entry.Shard))
+		rt.dirty.deletes = append(rt.dirty.deletes, p.key())
 	}
 	delete(rt.pasts, of)
 }
@@ -257,36 +257,34 @@ func (rt *runTable) forgetHeldBack(t *task) {
 	}
 }
 
-func (p *pastRunStates) key(shard uint16) []byte {
-	k := keys.ByNames(shard, keys.KindPast, p.of.namespace, p.of.workflow)
+func (p *pastRunStates) key() []byte {
+	k := keys.ByNames(keys.KindPast, p.of.namespace, p.of.workflow)
 	k = binary.BigEndian.AppendUint64(k, uint64(p.logical))
 	return append(k, p.run[:]...)
-}
-
-func (p *pastRunStates) record() []byte {
-	w := command.NewWriter(nil)
-	p.states.write(w)
-	p.write(w)
-	return w.Done()
 }
 
 func (rt *runTable) loadPast(key, v []byte) error {
 	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) != 8+16 {
-		return fmt.Errorf("%w: key of a past run", command.ErrDamaged)
+		return fmt.Errorf("%w: key of a past run", codec.ErrDamaged)
 	}
 	p := &pastRunStates{of: runQueueName{names[0], names[1], ""}, logical: int64(binary.BigEndian.Uint64(rest)), run: queue.ID(rest[8:]), pos: -1}
-	r := command.NewReader(v)
-	list := rt.pasts[p.of]
-	var other *nodeStates
-	if len(list) > 0 {
-		other = &list[len(list)-1].states
+	record, err := codec.Decode[pastRunRecord](v)
+	if err != nil {
+		return err
 	}
-	p.states.read(r, other)
-	p.read(r)
+	p.start, p.cleared, p.ended, p.alone = record.Start, record.Cleared, record.Ended, record.Alone
+	p.states = nodeStates{names: make([]string, len(record.Nodes)), is: make([]queue.State, len(record.Nodes))}
+	for i, n := range record.Nodes {
+		p.states.names[i], p.states.is[i] = n.Name, n.State
+	}
+	list := rt.pasts[p.of]
+	if n := len(list); n > 0 && slices.Equal(list[n-1].states.names, p.states.names) {
+		p.states.names = list[n-1].states.names // share their memory
+	}
 	at, _ := slices.BinarySearchFunc(list, p, (*pastRunStates).compare) // keys sort negative times last
 	rt.pasts[p.of] = slices.Insert(list, at, p)
-	return r.Err("past run")
+	return nil
 }
 
 // loadHeldBack adds loaded tasks to the runs in which they wait. tasks must be
@@ -342,36 +340,6 @@ func (s *nodeStates) set(names []string, name string, to queue.State) {
 	}
 }
 
-func (s *nodeStates) write(w *command.Writer) {
-	ended := 0
-	for _, is := range s.is {
-		if is != 0 {
-			ended++
-		}
-	}
-	w.Uint(uint64(ended))
-	for i, is := range s.is {
-		if is != 0 {
-			w.String(s.names[i])
-			w.Byte(byte(is))
-		}
-	}
-}
-
-// read decodes what write has encoded. It shares the names of other if they are
-// equal.
-func (s *nodeStates) read(r *command.Reader, other *nodeStates) {
-	n := r.Count(2)
-	s.names, s.is = make([]string, n), make([]queue.State, n)
-	for i := range n {
-		s.names[i] = r.String()
-		s.is[i] = queue.State(r.Byte())
-	}
-	if other != nil && slices.Equal(other.names, s.names) {
-		s.names = other.names
-	}
-}
-
 // String lists the nodes that have ended.
 func (s *nodeStates) String() string {
 	var b strings.Builder
@@ -412,17 +380,6 @@ type pastOrder struct {
 	forgotten bool
 	before    *pastRunStates   // the run that the held tasks wait for
 	followers []*pastRunStates // runs whose held tasks wait for this run, in their order
-}
-
-func (o *pastOrder) write(w *command.Writer) {
-	w.Uint(o.start)
-	w.Uint(o.cleared)
-	w.Uint(o.ended)
-	w.Bool(o.alone)
-}
-
-func (o *pastOrder) read(r *command.Reader) {
-	o.start, o.cleared, o.ended, o.alone = r.Uint(), r.Uint(), r.Uint(), r.Bool()
 }
 
 // predecessor returns the run on which list[at] depends, or nil. It searches only once,

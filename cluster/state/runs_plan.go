@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -82,16 +83,16 @@ func (p *plan) nameSize() (n int) {
 
 // savePart adds the next part to a plan and stores it.
 func (rs *runs) savePart(p *plan, part *command.GraphPart) *command.Result {
-	raw := part.Append(nil)
+	raw := codec.Encode(part)
 	if len(raw) > queue.MaxGraphPart {
 		return command.Refuse(command.CodeConflict, "graph_part_too_large", len(raw), queue.MaxGraphPart)
 	}
-	rs.entry.Put(keys.Graph(rs.entry.Shard, p.id, uint32(len(p.parts))), raw)
+	rs.entry.Put(keys.Graph(p.id, uint32(len(p.parts))), raw)
 	p.bytes += int64(len(raw))
 	stored := uint32(len(p.parts))
 	if err := rs.addPart(p, part); err != nil {
 		// no server could load it
-		rs.entry.Delete(keys.Graph(rs.entry.Shard, p.id, stored))
+		rs.entry.Delete(keys.Graph(p.id, stored))
 		return command.Refuse(command.CodeConflict, "graph_invalid").Because(err)
 	}
 	for i := range part.Specs { // their idle time starts now, because the first task may come much later
@@ -168,7 +169,7 @@ func optionsOf(c *command.Call) *command.Call {
 // dropPlan deletes a plan and releases its blobs.
 func (rs *runs) dropPlan(p *plan) {
 	for part := range p.parts {
-		rs.entry.Delete(keys.Graph(rs.entry.Shard, p.id, uint32(part)))
+		rs.entry.Delete(keys.Graph(p.id, uint32(part)))
 	}
 	rs.blobs.Unref(p.namespace, p.blobs)
 	rs.entry.Charge(len(p.blobs))

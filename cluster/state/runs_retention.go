@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -43,7 +44,7 @@ func (rs *runs) handOverBlobs(r *run, owner *run) {
 // keepItems makes a workflow run remember the record of an ended run.
 func (rt *runTable) keepItems(owner *run, id queue.ID, record []byte) {
 	rt.addItems(&endedItems{id, owner, record})
-	rt.entry.Put(keys.ByID(rt.entry.Shard, keys.KindItems, id), record)
+	rt.entry.Put(keys.ByID(keys.KindItems, id), record)
 }
 
 func (rt *runTable) addItems(x *endedItems) {
@@ -58,11 +59,11 @@ func (rt *runTable) expireItems(owner *run) {
 	owner.items = owner.items[1:]
 	delete(rt.items, x.id)
 	rt.entry.Spend()
-	rt.entry.Delete(keys.ByID(rt.entry.Shard, keys.KindItems, x.id))
+	rt.entry.Delete(keys.ByID(keys.KindItems, x.id))
 	v, _ := DecodeRun(x.record) // the machine has encoded or loaded it
 	v.RemovedAt = owner.due
-	rt.entry.Put(keys.EndedRun(rt.entry.Shard, x.id), appendRun(nil, &v))
-	rt.entry.Put(append(keys.ItemsOf(rt.entry.Shard, owner.id), x.id[:]...), []byte{1})
+	rt.entry.Put(keys.EndedRun(x.id), encodeEndedRun(&v))
+	rt.entry.Put(append(keys.ItemsOf(owner.id), x.id[:]...), []byte{1})
 	rt.entry.ExpireRun(owner.due, x.id, v.Tasks)
 }
 
@@ -76,8 +77,8 @@ func (rs *runs) reopenItems(r *run, records [][]byte) {
 			continue
 		}
 		v.RemovedAt = workflow.WithParent
-		record = appendRun(nil, &v)
-		rs.entry.Put(keys.EndedRun(rs.entry.Shard, v.ID), record)
+		record = encodeEndedRun(&v)
+		rs.entry.Put(keys.EndedRun(v.ID), record)
 		rs.runTable.keepItems(r, v.ID, record)
 		rs.reholdItems(r, &v)
 	}
@@ -101,7 +102,7 @@ func (rt *runTable) loadItems(_, value []byte) error {
 	v, err := DecodeRun(record)
 	owner := rt.byID[v.Parent.Run()]
 	if err != nil || owner == nil || v.RemovedAt != workflow.WithParent {
-		return fmt.Errorf("%w: items without their run", command.ErrDamaged)
+		return fmt.Errorf("%w: items without their run", codec.ErrDamaged)
 	}
 	rt.addItems(&endedItems{v.ID, owner, record})
 	return nil
@@ -125,12 +126,7 @@ func (rs *runs) expireOrHold(r *run, tasks uint32) {
 		return
 	}
 	table.addHeld(&heldRun{r.id, t.id, r.due, tasks})
-	w := command.NewWriter(nil)
-	w.ID(r.id)
-	w.ID(t.id)
-	w.Int(r.due)
-	w.Uint(uint64(tasks))
-	rs.entry.Put(keys.ByID(rs.entry.Shard, keys.KindHeldRun, r.id), w.Done())
+	rs.entry.Put(keys.ByID(keys.KindHeldRun, r.id), codec.Encode(&heldRunRecord{ID: r.id, Holder: t.id, Due: r.due, Tasks: tasks}))
 	if list, wait := table.heldBy[t.id], t.lastWait(); len(list) > maxHeldRuns {
 		oldest := slices.IndexFunc(list, func(h *heldRun) bool { return wait == nil || !slices.Contains(wait.runs, h.id) })
 		table.release(list[max(oldest, 0)])
@@ -153,7 +149,7 @@ func (rt *runTable) release(h *heldRun) {
 		delete(rt.heldBy, h.holder)
 	}
 	delete(rt.held, h.id)
-	rt.entry.Delete(keys.ByID(rt.entry.Shard, keys.KindHeldRun, h.id))
+	rt.entry.Delete(keys.ByID(keys.KindHeldRun, h.id))
 	rt.entry.ExpireRun(max(h.due, rt.entry.Now), h.id, h.tasks)
 }
 
@@ -171,9 +167,12 @@ func (rt *runTable) holds(id queue.ID) bool {
 }
 
 func (rt *runTable) loadHeldRun(_, value []byte) error {
-	r := command.NewReader(value)
-	rt.addHeld(&heldRun{r.ID(), r.ID(), r.Int(), r.Uint32()})
-	return r.Err("held run")
+	record, err := codec.Decode[heldRunRecord](value)
+	if err != nil {
+		return err
+	}
+	rt.addHeld(&heldRun{record.ID, record.Holder, record.Due, record.Tasks})
+	return nil
 }
 
 // deleteFinished deletes ended tasks and runs before they expire. Readers no
@@ -205,8 +204,8 @@ func (rs *runs) deleteTask(namespace string, f *command.FinishedTask) bool {
 		}
 		rs.tasks.expireDeadLetter(t, rs.entry.Now) // a dead letter is still in memory
 	}
-	rs.entry.Delete(keys.Finished(rs.entry.Shard, f.ID))
-	rs.entry.Delete(keys.Failure(rs.entry.Shard, f.ID)) // that it was retried expires later, at its own time
+	rs.entry.Delete(keys.Finished(f.ID))
+	rs.entry.Delete(keys.Failure(f.ID)) // that it was retried expires later, at its own time
 	rs.entry.Expire(rs.entry.Now, f.ID, f.Attempts)
 	if h := rs.blobs.Retained(f.ID); h != nil {
 		rs.blobs.Release(h)
@@ -225,7 +224,7 @@ func (rs *runs) deleteRun(f *command.FinishedRun) bool {
 		return false
 	}
 	if f.Step == 0 {
-		rs.entry.Delete(keys.EndedRun(rs.entry.Shard, id))
+		rs.entry.Delete(keys.EndedRun(id))
 		rs.entry.ExpireRun(rs.entry.Now, id, f.Tasks)
 		if f.Workflow {
 			rs.runTable.noteDeleted(id)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -74,7 +75,7 @@ func (rs *runs) endRevokedNode(r *run) bool {
 		r.revoked = r.revoked[1:]
 	}
 	if r.revokedDirty = len(r.revoked) > 0; !r.revokedDirty { // not at the checkpoint, because forgetRevoked must not depend on its time
-		rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindRevoked, r.id))
+		rs.entry.Delete(keys.ByID(keys.KindRevoked, r.id))
 	}
 	rs.dirty.run(r)
 	if r.progress.Place(n) == place {
@@ -123,18 +124,18 @@ func (r *run) revokedAt(place uint32) (at int, ok bool) {
 }
 
 func (rt *runTable) loadRevoked(key, v []byte) error {
-	if len(key) != 3+16 {
-		return fmt.Errorf("%w: key of revoked tasks", command.ErrDamaged)
+	if len(key) != 1+16 {
+		return fmt.Errorf("%w: key of revoked tasks", codec.ErrDamaged)
 	}
-	r := rt.byID[queue.ID(key[3:])]
+	r := rt.byID[queue.ID(key[1:])]
 	if r == nil {
-		return fmt.Errorf("%w: revoked tasks of no run", command.ErrDamaged)
+		return fmt.Errorf("%w: revoked tasks of no run", codec.ErrDamaged)
 	}
-	rd := command.NewReader(v)
-	for rd.HasMore() {
-		r.revoked = append(r.revoked, span{rd.Uint32(), rd.Uint32()})
+	record, err := codec.Decode[revokedRecord](v)
+	for _, s := range record.Spans {
+		r.revoked = append(r.revoked, span{s.At, s.End})
 	}
-	return rd.Err("revoked tasks")
+	return err
 }
 
 // aheadVisits is the number of nodes that one call of UpcomingTasks visits.
@@ -183,7 +184,7 @@ func (r *run) unrevoked(list []queue.Range, of span) []queue.Range {
 // forgetRevoked deletes the run's stored ranges.
 func (rs *runs) forgetRevoked(r *run) {
 	if len(r.revoked) > 0 {
-		rs.entry.Delete(keys.ByID(rs.entry.Shard, keys.KindRevoked, r.id))
+		rs.entry.Delete(keys.ByID(keys.KindRevoked, r.id))
 	}
 }
 

@@ -19,21 +19,13 @@ type taskSignal struct {
 func (s taskSignal) store(lg *ledger, c *command.SignalTask) {
 	lg.entry.Spend()
 	lg.quotas.Add(c.Namespace, quota.Amounts{Bytes: s.size})
-	lg.entry.Put(keys.Signal(lg.entry.Shard, c.ID, s.number), c.Value)
+	lg.entry.Put(keys.Signal(c.ID, s.number), c.Value)
 }
 
 func (s taskSignal) drop(lg *ledger, namespace string, task queue.ID) {
 	lg.quotas.Add(namespace, quota.Amounts{Bytes: -s.size})
-	lg.entry.Delete(keys.Signal(lg.entry.Shard, task, s.number))
+	lg.entry.Delete(keys.Signal(task, s.number))
 }
-
-func (s taskSignal) write(w *command.Writer) {
-	w.String(s.name)
-	w.Uint(s.number)
-	w.Int(s.size)
-}
-
-func readTaskSignal(r *command.Reader) taskSignal { return taskSignal{r.String(), r.Uint(), r.Int()} }
 
 // signal adds a signal to the inbox of a task, and ends a wait for it.
 func (rs *runs) signal(c *command.SignalTask) command.Result {

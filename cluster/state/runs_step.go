@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/workflow"
@@ -162,7 +163,7 @@ func (rs *runs) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.E
 	rs.entry.Charge(g.Downs(s.Node))
 	rs.runTable.notePast(r, s.Node, s.State)
 	if g.Kind(s.Node) != workflow.Task {
-		rs.entry.Put(keys.Node(rs.entry.Shard, r.id, s.Node), command.Ints(int64(s.State), int64(s.Cause)))
+		rs.entry.Put(keys.Node(r.id, s.Node), codec.Encode(&nodeRecord{State: s.State, Cause: s.Cause}))
 		return
 	}
 	of := r.specs[r.plan.calls[s.Node].spec]
@@ -181,7 +182,7 @@ func (rs *runs) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.E
 			counts.Count(history.Revoked)
 		}
 	}
-	rs.entry.Put(keys.Finished(rs.entry.Shard, v.ID), (&taskRecord{View: v}).append(nil, false))
+	rs.entry.Put(keys.Finished(v.ID), (&taskRecord{View: v}).encode())
 	if s.State == queue.Failure {
 		rs.recordFailure(v.ID, &v.Spec, v.Error, 0)
 	}
@@ -343,8 +344,8 @@ func (rs *runs) endRun(r *run) {
 	if r.workflow != nil {
 		rs.workflows.workflowRunEnded(r, &v)
 	}
-	record := appendRun(nil, &v)
-	rs.entry.Put(keys.EndedRun(rs.entry.Shard, r.id), record)
+	record := encodeEndedRun(&v)
+	rs.entry.Put(keys.EndedRun(r.id), record)
 	if owner := rs.runTable.ownerOf(r); owner != nil && r.due == workflow.WithParent {
 		rs.runTable.keepItems(owner, r.id, record)
 	} else {

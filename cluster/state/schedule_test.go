@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -25,7 +26,7 @@ func (g *generator) scheduleCommand() command.Command {
 			plan.Assets = []string{"a"}
 		}
 		c := &command.PutDocument{Kind: command.KindSchedule, Namespace: ns, Name: g.pick("name", "s", "t"), Body: []byte("{}"),
-			Digest: g.pick("digest", "1", "2", "3"), Attributes: command.Attributes{RunTemplate: plan.Append(nil)}}
+			Digest: g.pick("digest", "1", "2", "3"), Attributes: command.Attributes{RunTemplate: codec.Encode(&plan)}}
 		c.Attributes.Overlap = command.Overlap(rapid.IntRange(0, 3).Draw(g.t, "overlap"))
 		c.Attributes.Next = rapid.Int64Range(0, 20).Draw(g.t, "next")
 		if ns == "default" && g.pick("ask", "no", "yes") == "yes" {
@@ -85,7 +86,7 @@ func planOf(module string) []byte {
 	n := command.GraphNode{Call: command.Call{Payload: []byte{1, 0}}}
 	n.Name, n.From = "task", workflow.NoNode
 	run := command.NewRun{Kind: "task", TTL: 60e9, Part: command.GraphPart{Specs: []queue.Spec{spec}, Nodes: []command.GraphNode{n}}}
-	return run.Append(nil)
+	return codec.Encode(&run)
 }
 
 type scheduleRig struct {

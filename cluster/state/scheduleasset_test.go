@@ -5,17 +5,18 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/asset"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
 func (r *scheduleRig) putAssets(digest string, names ...string) {
-	plan, err := command.DecodeRunTemplate(planOf("mod"))
+	plan, err := codec.Decode[command.NewRun](planOf("mod"))
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	plan.Assets = names
 	r.entry(&command.PutDocument{Kind: command.KindSchedule, Namespace: "default", Name: "s", Digest: digest, Body: []byte("{}"),
-		Attributes: command.Attributes{Next: 1000, RunTemplate: plan.Append(nil)}})
+		Attributes: command.Attributes{Next: 1000, RunTemplate: codec.Encode(&plan)}})
 }
 
 func (r *scheduleRig) tell(name string) int64 {

@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -111,7 +112,7 @@ func (sc *schedules) admitSchedule(c *command.PutDocument, newest *command.Docum
 
 // admitPlan checks whether a run can be created from a run template now.
 func (sc *schedules) admitPlan(namespace string, raw []byte) *command.Result {
-	plan, err := command.DecodeRunTemplate(raw)
+	plan, err := codec.Decode[command.NewRun](raw)
 	var graph workflow.Builder
 	for i := 0; i < len(plan.Part.Nodes) && err == nil; i++ {
 		err = graph.Add(&plan.Part.Nodes[i].Node)
@@ -156,7 +157,7 @@ func (sc *schedules) dropSchedule(name workflow.ScheduleName) {
 	sc.unask(s)
 	delete(sc.byName, name)
 	delete(sc.dirty.schedules, s)
-	sc.dirty.deletes = append(sc.dirty.deletes, keys.Schedule(sc.entry.Shard, name))
+	sc.dirty.deletes = append(sc.dirty.deletes, keys.Schedule(name))
 	sc.effects.Schedules = append(sc.effects.Schedules, name)
 }
 
@@ -228,7 +229,7 @@ func (sc *schedules) isSuspended(s *schedule) bool {
 	if sc.admission.admitStopped(s.name.Namespace, nil) != nil {
 		return true
 	}
-	plan, err := command.DecodeRunTemplate(s.doc.Attributes.RunTemplate)
+	plan, err := codec.Decode[command.NewRun](s.doc.Attributes.RunTemplate)
 	if err != nil || plan.Workflow == "" {
 		return false
 	}
@@ -261,7 +262,7 @@ func (sc *schedules) fireManually(s *schedule, c *command.Fire) command.Result {
 
 // beginTick creates a run from a schedule's run template.
 func (sc *schedules) beginTick(s *schedule, tick int64, id queue.ID, meta []byte) *command.Result {
-	plan, err := command.DecodeRunTemplate(s.doc.Attributes.RunTemplate)
+	plan, err := codec.Decode[command.NewRun](s.doc.Attributes.RunTemplate)
 	if err != nil {
 		return command.Refuse(command.CodeConflict, "run_template_damaged").Because(err)
 	}
@@ -359,28 +360,6 @@ func (sc *schedules) controlSchedule(c *command.ControlSchedule) command.Result 
 	return command.Result{}
 }
 
-func (s *schedule) record() []byte {
-	w := command.NewWriter(nil)
-	w.Bool(s.paused)
-	w.Int(s.next)
-	w.Int(s.seen)
-	w.ID(s.last)
-	for _, n := range [...]uint64{s.fired, s.skipped, s.missed, s.failed} {
-		w.Uint(n)
-	}
-	command.WriteOptionalError(w, s.fault)
-	w.Bool(s.wants)
-	w.ID(s.asked)
-	w.Bool(s.buffered != nil)
-	if s.buffered != nil {
-		w.Int(s.buffered.tick)
-		w.ID(s.buffered.run)
-		w.Bytes(s.buffered.meta)
-	}
-	w.Int(s.heard)
-	return w.Done()
-}
-
 func compareScheduleNames(a, b workflow.ScheduleName) int {
 	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 }
@@ -392,7 +371,7 @@ func (sc *schedules) startNextTickRun(c *command.RequestNextTick) command.Result
 	if s == nil || s.doc.Version != c.Version || s.paused || !s.wants || !s.asked.IsZero() {
 		return *command.Refuse(command.CodeConflict, "no_next_tick_needed", c.Name)
 	}
-	plan, err := command.DecodeRunTemplate(s.doc.Attributes.NextTickRun)
+	plan, err := codec.Decode[command.NewRun](s.doc.Attributes.NextTickRun)
 	if err != nil || len(plan.Part.Nodes) != 1 {
 		return *command.Refuse(command.CodeConflict, "next_tick_task_damaged", c.Name).Because(err)
 	}
@@ -451,7 +430,7 @@ func (sc *schedules) applyScheduleAssets(s *schedule, d *command.Document) {
 
 // assetsOf returns the assets whose events start runs of a schedule.
 func assetsOf(d *command.Document) []string {
-	plan, _ := command.DecodeRunTemplate(d.Attributes.RunTemplate) // admitPlan has decoded it before
+	plan, _ := codec.Decode[command.NewRun](d.Attributes.RunTemplate) // admitPlan has decoded it before
 	return plan.Assets
 }
 

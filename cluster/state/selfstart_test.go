@@ -50,7 +50,7 @@ func TestDescendants_boundWorkflowThatStartsItself(t *testing.T) {
 
 // stateError returns the error type of a finished task, or "".
 func (r *rig) stateError(id queue.ID) string {
-	v, _, err := DecodeTask(r.sink[string(keys.Finished(0, id))])
+	v, _, err := DecodeTask(r.sink[string(keys.Finished(id))])
 	if err != nil || v.Error == nil {
 		return ""
 	}

@@ -115,7 +115,7 @@ func (ss *sessions) stepEnding(e *ending) bool {
 	}
 	delete(ss.byID, e.s.id)
 	delete(ss.dirty.sessions, e.s)
-	ss.dirty.deletes = append(ss.dirty.deletes, keys.Session(ss.entry.Shard, e.s.id))
+	ss.dirty.deletes = append(ss.dirty.deletes, keys.Session(e.s.id))
 	return true
 }
 
@@ -241,27 +241,6 @@ func (ss *sessions) pair() {
 	}
 }
 
-func (s *session) record() []byte {
-	w := command.NewWriter(nil)
-	w.Fence(s.id)
-	w.String(s.worker)
-	w.Uint(s.incarnation)
-	w.Strings(s.queues)
-	w.Strings(s.labels)
-	w.Uint(s.seq)
-	w.Uint(uint64(s.running))
-	w.Uint(uint64(s.prefetch))
-	w.Bool(s.Silent)
-	w.Int(s.opened)
-	w.Bool(s.ending != nil)
-	if s.ending != nil {
-		w.Uint(s.ending.order)
-		w.Fences(sortedKeys(s.ending.begun, queue.Fence.Compare))
-	}
-	w.Strings(s.Namespaces)
-	return w.Done()
-}
-
 // The settings of a worker limit its credit. Paused gives it none, and Slots is
 // an upper bound. If the worker could run more, up to Slots, the leader asks it to request
 // more. Settings outlive the session.
@@ -283,8 +262,8 @@ func (ss *sessions) grant(s *session) {
 	switch {
 	case a.Paused:
 		s.Running, s.Prefetch = 0, 0
-	case a.Slots > 0 && a.Slots < s.running:
-		s.Running, s.Prefetch = a.Slots, 0 // no prefetch: the worker would start prefetched tasks itself, above the limit
+	case a.Concurrency > 0 && a.Concurrency < s.running:
+		s.Running, s.Prefetch = a.Concurrency, 0 // no prefetch: the worker would start prefetched tasks itself, above the limit
 	}
 }
 
@@ -297,7 +276,7 @@ func (ss *sessions) applyWorkerSettings(name string) {
 		return
 	}
 	ss.grant(s)
-	ss.effects.WorkerLimits = append(ss.effects.WorkerLimits, WorkerLimit{Session: s.id, Concurrency: ss.workerSettings(name).Slots})
+	ss.effects.WorkerLimits = append(ss.effects.WorkerLimits, WorkerLimit{Session: s.id, Concurrency: ss.workerSettings(name).Concurrency})
 	ss.queues.matching.Update(&s.Session)
 	ss.dirty.sessions[s] = true
 	if s.Outstanding <= s.Running+s.Prefetch {

@@ -23,7 +23,7 @@ func TestVariables(t *testing.T) {
 	r.do(variable("default", "a", `{"x":2}`, "two\nlines"))
 	r.do(variable("default", "c", `1`, ""))
 	r.do(&command.DeleteDocument{Kind: command.KindVariable, Namespace: "default", Name: "c"})
-	loaded := New(0, r.sink)
+	loaded := New(r.sink)
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestVariables(t *testing.T) {
 	r.entry(&command.Continue{})
 	r.m.WriteChanges()
 	for k := range r.sink {
-		if k[2] == keys.KindDocument && strings.Contains(k, "\x01c") {
+		if k[0] == keys.KindDocument && strings.Contains(k, "\x01c") {
 			t.Error("a removed variable leaves a record")
 		}
 	}
@@ -77,7 +77,7 @@ func TestSettingsAreBounded(t *testing.T) {
 	}
 	r.entry(cmds...)
 	full(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "more"})
-	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p7", Attributes: command.Attributes{Slots: 1}})
+	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p7", Attributes: command.Attributes{PoolSlots: 1}})
 
 	const parts = 32
 	large := string(bytes.Repeat([]byte{'1'}, maxSettingBytes/parts))

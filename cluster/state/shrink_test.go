@@ -21,10 +21,10 @@ func heapBytes() int64 {
 // wait at the same time, and then ends all of them.
 func TestMachine_finishedTasksLeaveNoMemory(t *testing.T) {
 	const batch, batches = 1000, 100
-	m, index, now := New(0, nowhere{}), uint64(0), int64(1e18)
+	m, index, now := New(nowhere{}), uint64(0), int64(1e18)
 	entry := func(c command.Command) Applied {
 		index++
-		return m.Apply(index, command.AppendCommand(command.AppendBatch(nil, now, 1), command.Encode(0, c)))
+		return m.Apply(index, command.EncodeBatch(now, command.Encode(c)))
 	}
 	entry(&command.SetVersion{Version: Version})
 	entry(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",

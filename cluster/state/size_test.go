@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -62,7 +63,7 @@ func TestAttempts_leaveBoundedRecords(t *testing.T) {
 	}
 	size := func() int {
 		r.m.WriteChanges()
-		return len(r.sink[string(keys.Live(0, a.ID))])
+		return len(r.sink[string(keys.Live(a.ID))])
 	}
 	for n := range 2 * queue.MaxTaskBlobs {
 		fail(n)
@@ -76,9 +77,9 @@ func TestAttempts_leaveBoundedRecords(t *testing.T) {
 	}
 	attempts := 0
 	for k := range r.sink {
-		if strings.HasPrefix(k, string(keys.Attempt(0, a.ID, 0))) {
+		if strings.HasPrefix(k, string(keys.Attempt(a.ID, 0))) {
 			attempts++
-			record, err := DecodeAttempt(r.sink[k])
+			record, err := codec.Decode[queue.Attempt](r.sink[k])
 			if err != nil || !r.m.Referenced(record.LogBlob) {
 				t.Errorf("attempt %d has lost its log: %v", record.Number, err)
 			}

@@ -53,8 +53,8 @@ type extra struct {
 	keyLimit     uint32
 	blobs        []string
 	stage        *stage
-	replayOf     queue.ID
-	replayedAs   queue.ID
+	retryOf      queue.ID
+	retriedAs    queue.ID
 	lastError    *queue.Error // of the last failed attempt, until the next one ends
 	worker       string       // of the last assignment
 	started      int64        // start of the last attempt
@@ -104,7 +104,7 @@ func (t *task) ensureExtra() *extra {
 func (t *task) trim() {
 	x := t.extra
 	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil &&
-		x.replayOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" && x.decision == nil {
+		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" && x.decision == nil {
 		t.extra = nil
 	}
 }
@@ -139,3 +139,34 @@ func (tt *taskTable) forgetUnique(t *task) {
 }
 
 func keyName(namespace, key string) string { return namespace + "\x00" + key }
+
+// view returns the task as readers see it.
+func (t *task) view() queue.View {
+	v := queue.View{
+		ID: t.id, Spec: t.spec.Spec, State: t.state, Dead: t.flags&flagDead != 0,
+		Attempt: t.attempts(), Delivery: uint32(t.delivery),
+		CreatedAt: t.created, ReadyAt: t.ready, ExpiresAt: t.expires, Retries: t.retries,
+	}
+	if t.flags&flagRun != 0 {
+		v.Run = t.id.Run()
+	}
+	if x := t.extra; x != nil {
+		v.FairnessKey, v.UniqueKey = x.fairness, x.unique
+		v.ConcurrencyKey, v.ConcurrencyLimit = x.key, x.keyLimit
+		v.RetryOf, v.RetriedAs = x.retryOf, x.retriedAs
+		v.Error, v.Worker, v.StartedAt = x.lastError, x.worker, x.started
+		v.FinishedAt, v.RemovedAt, v.Usage = x.finished, x.removedAt, x.usage
+		v.Resumes = x.resumes
+		if a := x.decision; a != nil {
+			v.Decisions, v.Signal = a.decisions, a.signal
+			if v.ResultPending = a.ran != nil; v.ResultPending {
+				v.ResultBlob = a.ran.Blob
+			}
+		}
+		v.Shadow, v.DebounceKey, v.Client = x.shadow, x.debounce, x.client
+	}
+	if t.assignment != nil {
+		v.Fence, v.Worker = t.assignment.fence, t.assignment.session.worker
+	}
+	return v
+}

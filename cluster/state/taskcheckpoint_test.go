@@ -14,7 +14,7 @@ func TestWhatATaskKeeps(t *testing.T) {
 	first := r.submit(1, func(q *queue.Spec, _ *command.Call) {
 		q.Retry = queue.Retry{Given: true, Max: 2, Backoff: 1e9, FactorMil: 1000, MaxBackoff: 1e9, Jitter: queue.JitterNone}
 	}).Effects.Assigned[0]
-	kept := func() string { return string(r.sink[string(keys.TaskCheckpoint(0, id(1)))]) }
+	kept := func() string { return string(r.sink[string(keys.TaskCheckpoint(id(1)))]) }
 	r.do(&command.SaveTaskCheckpoint{ID: id(1), Fence: first.Fence, Value: []byte("1")})
 	r.do(&command.SaveTaskCheckpoint{ID: id(1), Fence: first.Fence, Value: []byte("2")})
 	r.complete(s, first, failed(queue.ErrTrap))
@@ -27,7 +27,7 @@ func TestWhatATaskKeeps(t *testing.T) {
 		t.Errorf("an attempt that has ended is heard: %+v", x)
 	}
 	r.m.WriteChanges()
-	loaded := New(0, r.sink)
+	loaded := New(r.sink)
 	if err := loaded.Load(scanOf(r.sink)); err != nil {
 		t.Fatal(err)
 	}

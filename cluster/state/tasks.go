@@ -40,10 +40,10 @@ func (ts *tasks) makeTask(call *command.Call, s *spec) *task {
 	case call.ExpiresIn != 0:
 		t.expires = ts.entry.After(call.ExpiresIn)
 	}
-	if call.FairnessKey != "" || call.UniqueKey != "" || call.ConcurrencyKey != "" || len(call.Blobs) > 0 || !call.Replays.IsZero() || call.Shadow != "" ||
+	if call.FairnessKey != "" || call.UniqueKey != "" || call.ConcurrencyKey != "" || len(call.Blobs) > 0 || !call.RetryOf.IsZero() || call.Shadow != "" ||
 		call.Client != nil {
 		t.extra = &extra{fairness: call.FairnessKey, unique: call.UniqueKey, key: call.ConcurrencyKey,
-			keyLimit: max(call.ConcurrencyLimit, 1), blobs: call.Blobs, replayOf: call.Replays, shadow: call.Shadow, client: call.Client}
+			keyLimit: max(call.ConcurrencyLimit, 1), blobs: call.Blobs, retryOf: call.RetryOf, shadow: call.Shadow, client: call.Client}
 	}
 	return t
 }
@@ -58,18 +58,18 @@ func (ts *tasks) enter(t *task) {
 // replay links a new task to the failed task or dead letter that it runs again. It
 // reports whether that is still possible, since another batch may have done it first.
 func (ts *tasks) replay(t *task) bool {
-	if t.extra == nil || t.extra.replayOf.IsZero() {
+	if t.extra == nil || t.extra.retryOf.IsZero() {
 		return true
 	}
-	if !ts.admission.canRetry(t.extra.replayOf) {
+	if !ts.admission.canRetry(t.extra.retryOf) {
 		return false
 	}
-	ts.runTable.noteRetried(t.extra.replayOf, t.id)
-	d := ts.taskTable.dead[t.extra.replayOf]
+	ts.runTable.noteRetried(t.extra.retryOf, t.id)
+	d := ts.taskTable.dead[t.extra.retryOf]
 	if d == nil {
 		return true
 	}
-	d.ensureExtra().replayedAs = t.id
+	d.ensureExtra().retriedAs = t.id
 	ts.expireDeadLetter(d, ts.entry.After(d.spec.ResultTTL))
 	return true
 }
@@ -186,19 +186,19 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 	if (o.OK || t.spec.IsNode()) && !t.spec.IgnoreResult {
 		rec.ResultBlob = o.Blob
 		if len(o.Result) <= inlineResult {
-			rec.result = o.Result
+			rec.Result = o.Result
 		} else {
-			ts.entry.Put(keys.Result(ts.entry.Shard, t.id), o.Result)
+			ts.entry.Put(keys.Result(t.id), o.Result)
 		}
 	}
 	if t.resumes() > 0 {
-		ts.entry.Delete(keys.Resume(ts.entry.Shard, t.id))
+		ts.entry.Delete(keys.Resume(t.id))
 	}
 	if t.flags&flagTaskCheckpoint != 0 {
-		ts.entry.Delete(keys.TaskCheckpoint(ts.entry.Shard, t.id))
+		ts.entry.Delete(keys.TaskCheckpoint(t.id))
 	}
-	ts.entry.Delete(keys.Live(ts.entry.Shard, t.id))
-	ts.entry.Put(keys.Finished(ts.entry.Shard, t.id), rec.append(make([]byte, 0, 192+len(rec.result)), false))
+	ts.entry.Delete(keys.Live(t.id))
+	ts.entry.Put(keys.Finished(t.id), rec.encode())
 	if r != nil { // a run's records expire together
 		ts.retainTaskBlobs(r, t)
 		ts.queues.unlinkTask(t)
@@ -237,7 +237,7 @@ func (ts *tasks) dropTaskCheckpoint(t *task) {
 		return
 	}
 	t.flags &^= flagTaskCheckpoint
-	ts.entry.Delete(keys.TaskCheckpoint(ts.entry.Shard, t.id))
+	ts.entry.Delete(keys.TaskCheckpoint(t.id))
 	ts.dirty.task(t)
 }
 

@@ -65,7 +65,7 @@ func (s *storedReplayLog) uncount(lg *ledger, namespace string) {
 
 // replace stores another record of a task, or none if r is nil.
 func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.Record) {
-	old, key := *s, keys.ByID(lg.entry.Shard, kind, t.id)
+	old, key := *s, keys.ByID(kind, t.id)
 	if *s = (storedReplayLog{}); r != nil {
 		value := r.Append(nil)
 		*s = storedReplayLog{uint32(len(value)), unique.Make(strings.Join(r.Blobs(), " "))}
@@ -143,7 +143,7 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 	}
 	f := t.ensureContinuation()
 	if n := t.ended() + 1; n > queue.MaxAttempts { // saveAttempt does so only if this attempt is stored
-		ts.entry.Delete(keys.Attempt(ts.entry.Shard, t.id, n-queue.MaxAttempts))
+		ts.entry.Delete(keys.Attempt(t.id, n-queue.MaxAttempts))
 	}
 	if w := f.wait; o.OK && w != nil { // the function has received the answer for good
 		f.dropSignals(ts.ledger, t, func(s taskSignal) bool { return s.number == w.signal })
@@ -283,48 +283,6 @@ type Continuation struct {
 	Signal     string
 	SignalKey  []byte // of its value
 	Cancelled  bool
-}
-
-func (f *continuation) write(w *command.Writer) {
-	for _, s := range [...]storedReplayLog{f.record, f.failed} {
-		if w.Uint(uint64(s.size)); s.size > 0 {
-			w.String(s.blobs.Value())
-		}
-	}
-	w.Uint(uint64(f.skipped))
-	w.Bool(f.revoked)
-	w.Uint(uint64(len(f.inbox)))
-	for _, s := range f.inbox {
-		s.write(w)
-	}
-	w.Bool(f.wait != nil)
-	if x := f.wait; x != nil {
-		w.IDs(x.runs)
-		w.Strings(x.signals)
-		w.IDs(x.open)
-		w.Uint(x.signal)
-		for _, b := range [...]bool{x.any, x.shielded, x.cancelled, x.fixed} {
-			w.Bool(b)
-		}
-	}
-}
-
-func readContinuation(r *command.Reader) *continuation {
-	f := &continuation{}
-	for _, s := range [...]*storedReplayLog{&f.record, &f.failed} {
-		if s.size = r.Uint32(); s.size > 0 {
-			s.blobs = unique.Make(r.String())
-		}
-	}
-	f.skipped, f.revoked = r.Uint32(), r.Bool()
-	for range r.Count(3) {
-		f.inbox = append(f.inbox, readTaskSignal(r))
-	}
-	if r.Bool() {
-		f.wait = &lastWait{runs: r.IDs(), signals: r.Strings(), open: r.IDs(), signal: r.Uint(),
-			any: r.Bool(), shielded: r.Bool(), cancelled: r.Bool(), fixed: r.Bool()}
-	}
-	return f
 }
 
 // count adds the records and signals of a loaded task to the usage of its namespace.

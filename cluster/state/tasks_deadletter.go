@@ -52,7 +52,7 @@ const deadGrace = int64(3600e9)
 // cannot be replayed. Its record expires at the given time, or with its run.
 func (ts *tasks) expireDeadLetter(t *task, removed int64) {
 	ts.clearTimer(t)
-	ts.entry.Delete(keys.Live(ts.entry.Shard, t.id))
+	ts.entry.Delete(keys.Live(t.id))
 	v := t.view()
 	if t.flags&flagRun != 0 {
 		ts.retireOfRun(t, v)
@@ -60,7 +60,7 @@ func (ts *tasks) expireDeadLetter(t *task, removed int64) {
 	}
 	v.RemovedAt = removed
 	r := taskRecord{View: v}
-	ts.entry.Put(keys.Finished(ts.entry.Shard, t.id), r.append(nil, false))
+	ts.entry.Put(keys.Finished(t.id), r.encode())
 	ts.entry.Expire(removed, t.id, t.ended()+1)
 	if v.Client != nil {
 		ts.admission.expireAlias(v.Spec.Namespace, v.Client, t.id, removed)
@@ -76,7 +76,7 @@ func (ts *tasks) retireOfRun(t *task, v queue.View) {
 	kept := entry.AddTime(t.extra.removedAt, deadGrace)
 	v.RemovedAt = 0
 	if r := ts.runTable.runOf(t); r != nil || ts.entry.Now < kept {
-		ts.entry.Put(keys.Finished(ts.entry.Shard, t.id), (&taskRecord{View: v}).append(nil, false))
+		ts.entry.Put(keys.Finished(t.id), (&taskRecord{View: v}).encode())
 		if r != nil {
 			ts.retainTaskBlobs(r, t)
 		} else {

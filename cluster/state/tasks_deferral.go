@@ -5,6 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -105,10 +106,7 @@ func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string) {
 		return
 	}
 	d.until = ts.entry.After(ts.minPause(t.deferrals(), true))
-	w := command.NewWriter(nil)
-	w.Bytes(o.Defer.State)
-	w.IDs(o.Defer.Wait)
-	ts.entry.Put(keys.Resume(ts.entry.Shard, t.id), w.Done())
+	ts.entry.Put(keys.Resume(t.id), codec.Encode(&resumeRecord{State: o.Defer.State, Wait: o.Defer.Wait}))
 	ts.countBlocked(t)
 	pause := ts.minPause(t.deferrals(), false)
 	switch {
@@ -215,9 +213,8 @@ func (t *task) resumes() uint32 {
 // DecodeResume decodes the state that a deferred task saved for its next
 // attempt, and the runs that it waited for. The results alias b.
 func DecodeResume(b []byte) (state []byte, wait []queue.ID, err error) {
-	r := command.NewReader(b)
-	state, wait = r.Bytes(), r.IDs()
-	return state, wait, r.Err("resume point")
+	record, err := codec.Decode[resumeRecord](b)
+	return record.State, record.Wait, err
 }
 
 // requestDecision defers a node's task until the leader has decided about it.
@@ -242,7 +239,7 @@ func (ts *tasks) requestDecision(t *task) {
 // requestResultDecision stores the result of a successful attempt and lets the
 // leader evaluate it.
 func (ts *tasks) requestResultDecision(t *task, o *queue.Outcome, worker string) {
-	ts.entry.Put(keys.Result(ts.entry.Shard, t.id), o.Result)
+	ts.entry.Put(keys.Result(t.id), o.Result)
 	ts.requestDecision(t)
 	x := t.extra
 	x.worker, x.started = worker, o.Started
@@ -261,7 +258,7 @@ func (ts *tasks) endNodeBy(t *task, o *queue.Outcome, worker string) {
 	if ran := t.extra.decision.ran; ran != nil {
 		o.Usage, o.LogLen, o.Started, o.Finished = ran.Usage, ran.LogLen, ran.Started, ran.Finished
 		worker = t.extra.worker
-		ts.entry.Delete(keys.Result(ts.entry.Shard, t.id))
+		ts.entry.Delete(keys.Result(t.id))
 	}
 	ts.end(t, outcomeState(o), o, worker)
 }

@@ -51,7 +51,7 @@ type paced struct {
 
 func newPaced(t *testing.T) *paced {
 	p := &paced{t: t, sink: memory{}, now: 1e18}
-	p.m = New(0, p.sink)
+	p.m = New(p.sink)
 	p.apply(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "sha256:00",
 		Attributes: command.Attributes{Tasks: []string{"main"}}})
 	return p
@@ -96,7 +96,7 @@ func TestDebounce(t *testing.T) {
 			if _, alive := p.m.Task(before); alive {
 				t.Fatalf("call %d waits on", n-1)
 			}
-			v, _, err := DecodeTask(p.sink[string(keys.Finished(0, before))])
+			v, _, err := DecodeTask(p.sink[string(keys.Finished(before))])
 			if err != nil || v.State != queue.Revoked || v.Error.Type != queue.ErrReplaced || !strings.Contains(v.Error.Message, id.String()) {
 				t.Fatalf("the one before ended as %+v, %v", v, err)
 			}
@@ -153,7 +153,7 @@ func TestThrottle(t *testing.T) {
 	p.now += 30e9
 	p.apply(&command.Continue{})
 	for k := range p.sink {
-		if k[2] == keys.KindThrottle {
+		if k[0] == keys.KindThrottle {
 			t.Fatalf("the record %q is left", k)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -29,8 +30,8 @@ func uploadOf(digest string, previous uint32, plan queue.ID) *command.PutModule 
 	flow := doc(command.KindWorkflow, "flow")
 	flow.Graph, flow.Workflow = &part, &command.WorkflowOptions{Plan: plan, TTL: 60e9}
 	tick, nightly := doc(command.KindSchedule, "tick"), doc(command.KindSchedule, "nightly")
-	tick.Attributes = command.Attributes{RunTemplate: (&command.NewRun{Kind: "task", TTL: 60e9, Part: part}).Append(nil), Next: 2e18}
-	nightly.Attributes = command.Attributes{RunTemplate: (&command.NewRun{Kind: command.KindWorkflow, Workflow: "flow"}).Append(nil), Next: 2e18}
+	tick.Attributes = command.Attributes{RunTemplate: codec.Encode(&command.NewRun{Kind: "task", TTL: 60e9, Part: part}), Next: 2e18}
+	nightly.Attributes = command.Attributes{RunTemplate: codec.Encode(&command.NewRun{Kind: command.KindWorkflow, Workflow: "flow"}), Next: 2e18}
 	c.Workflows, c.Schedules = []command.PutDocument{flow}, []command.PutDocument{tick, nightly}
 	return c
 }
@@ -39,7 +40,7 @@ func uploadOf(digest string, previous uint32, plan queue.ID) *command.PutModule 
 func scheduleOf(namespace, name string) *command.PutDocument {
 	run := &command.NewRun{Kind: command.KindWorkflow, Workflow: name}
 	return &command.PutDocument{Kind: command.KindSchedule, Namespace: namespace, Name: name, Digest: "1", Body: []byte("{}"),
-		Attributes: command.Attributes{RunTemplate: run.Append(nil), Next: 2e18}}
+		Attributes: command.Attributes{RunTemplate: codec.Encode(run), Next: 2e18}}
 }
 
 // upload puts another module with a workflow and schedules. Some uploads are refused: they come
@@ -58,7 +59,7 @@ func (g *generator) upload() command.Command {
 // records returns all records except the machine's own, which has the time.
 func (r *rig) records() memory {
 	all := maps.Clone(r.sink)
-	maps.DeleteFunc(all, func(k string, _ []byte) bool { return k[2] == keys.KindMachine })
+	maps.DeleteFunc(all, func(k string, _ []byte) bool { return k[0] == keys.KindMachine })
 	return all
 }
 
@@ -169,7 +170,7 @@ func TestPutWorkflow_keepsScheduleInStep(t *testing.T) {
 		}
 	}
 	other := scheduleOf("default", "flow") // has the name of the workflow, but runs another one
-	other.Attributes.RunTemplate = (&command.NewRun{Kind: command.KindWorkflow, Workflow: "more"}).Append(nil)
+	other.Attributes.RunTemplate = codec.Encode(&command.NewRun{Kind: command.KindWorkflow, Workflow: "more"})
 	more := put(childID(4), nil)
 	more.Workflow.Name = "more"
 	r.do(more)

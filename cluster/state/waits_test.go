@@ -32,7 +32,7 @@ func (r *rig) wantWaits(want map[string]int) {
 
 func TestWaits_namesTheReason(t *testing.T) {
 	r := newRig(t)
-	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{Slots: 1}})
+	r.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "p", Attributes: command.Attributes{PoolSlots: 1}})
 	r.do(&command.PutDocument{Kind: command.KindQueue, Namespace: "default", Name: "mail", Attributes: command.Attributes{RateN: 60, RatePer: 60e9}})
 	r.do(&command.PutDocument{Kind: command.KindQueue, Namespace: "default", Name: "held", Attributes: command.Attributes{Paused: true}})
 	r.submit(1, nil)

@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -62,7 +63,7 @@ func (g *generator) hookCommand() command.Command {
 func checkOutboxes(t *rapid.T, m *Machine, s memory) {
 	stored := map[string]int{}
 	for k := range s {
-		if k[2] == keys.KindOutbox {
+		if k[0] == keys.KindOutbox {
 			names, _, _ := keys.Names([]byte(k), 2)
 			stored[names[0]+"/"+names[1]]++
 		}
@@ -72,7 +73,7 @@ func checkOutboxes(t *rapid.T, m *Machine, s memory) {
 		trash := h.FieldByName("trash").Uint() - h.FieldByName("low").Uint()
 		for seq := v.First; seq < v.Next; seq++ {
 			at := slices.IndexFunc(v.Slots, func(s command.OutboxSlot) bool { return s.Seq == seq })
-			_, there := s[string(outbox.EventKey(0, v.Namespace, v.Name, seq))]
+			_, there := s[string(outbox.EventKey(v.Namespace, v.Name, seq))]
 			if want := at < 0 || !v.Slots[at].Done; want != there {
 				t.Fatalf("event %d of webhook %s: pending %v, stored %v", seq, v.Name, want, there)
 			}
@@ -89,7 +90,7 @@ func checkOutboxes(t *rapid.T, m *Machine, s memory) {
 func hooked(t *testing.T) (*Machine, memory, *uint64) {
 	t.Helper()
 	sink := memory{}
-	m := New(0, sink)
+	m := New(sink)
 	index := uint64(1)
 	m.Apply(index, firstEntry(Version))
 	return m, sink, &index
@@ -119,7 +120,7 @@ func TestOutboxDropsTheOldest(t *testing.T) {
 	if v.Pending != 3 || v.Dropped != 2 || v.First != before.First+2 {
 		t.Errorf("after five events with room for three: %+v", v)
 	}
-	o, err := outbox.DecodeEvent(sink[string(outbox.EventKey(0, "default", "h", v.First))])
+	o, err := codec.Decode[outbox.Event](sink[string(outbox.EventKey("default", "h", v.First))])
 	if err != nil || o.Type() != "task.pending" || o.Index != *index-2 || o.Task != "mod.main" {
 		t.Errorf("the oldest that is left is %+v, %v", o, err)
 	}
@@ -169,7 +170,7 @@ func TestLargeOutboxGoesInSteps(t *testing.T) {
 	}
 	count := func() (n int) {
 		for k := range sink {
-			if k[2] == keys.KindOutbox {
+			if k[0] == keys.KindOutbox {
 				n++
 			}
 		}
@@ -195,7 +196,7 @@ func TestLargeOutboxGoesInSteps(t *testing.T) {
 		t.Fatalf("after one entry %d events are left, due %d %v", left, due, ok)
 	}
 	m.WriteChanges()
-	m = New(0, sink)
+	m = New(sink)
 	if err := m.Load(scanOf(sink)); err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +211,7 @@ func TestLargeOutboxGoesInSteps(t *testing.T) {
 	apply(&command.DeleteDocument{Kind: command.KindWebhook, Namespace: "default", Name: "h"})
 	m.WriteChanges()
 	for k := range sink {
-		if k[2] == keys.KindHook || k[2] == keys.KindOutbox || k[2] == keys.KindHookLog {
+		if k[0] == keys.KindHook || k[0] == keys.KindOutbox || k[0] == keys.KindHookLog {
 			t.Errorf("%q is left", k)
 		}
 	}

@@ -56,7 +56,7 @@ func TestWorkerSettings(t *testing.T) {
 	if held() != 2 {
 		t.Fatalf("drained and loaded it holds %d", held())
 	}
-	control(command.Attributes{Slots: 3})
+	control(command.Attributes{Concurrency: 3})
 	if held() != 3 {
 		t.Fatalf("bounded to 3 it holds %d", held())
 	}

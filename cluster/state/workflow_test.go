@@ -195,7 +195,7 @@ func (g *generator) hold(v *queue.View) *command.Suspend {
 func flowsOf(m *Machine) []workflow.View {
 	sink := m.sink.(memory)
 	all := slices.DeleteFunc(m.Runs(), func(v workflow.View) bool { return v.Workflow == "" })
-	prefix := string(keys.Prefix(0, keys.KindEnded))
+	prefix := string(keys.Prefix(keys.KindEnded))
 	for k, raw := range sink {
 		if strings.HasPrefix(k, prefix) {
 			if v, err := DecodeRun(raw); err == nil && v.Workflow != "" {
@@ -210,21 +210,21 @@ func flowsOf(m *Machine) []workflow.View {
 // endedOf reads an ended run as a server does before it clears some of its
 // nodes.
 func endedOf(s memory, m *Machine, id queue.ID) *command.EndedRun {
-	raw := s[string(keys.EndedRun(0, id))]
+	raw := s[string(keys.EndedRun(id))]
 	v, err := DecodeRun(raw)
 	if raw == nil || err != nil {
 		return nil
 	}
 	e := &command.EndedRun{Record: raw}
 	for key := range s {
-		if items, ok := strings.CutPrefix(key, string(keys.ItemsOf(0, id))); ok {
-			e.Items = append(e.Items, s[string(keys.EndedRun(0, queue.ID([]byte(items))))])
+		if items, ok := strings.CutPrefix(key, string(keys.ItemsOf(id))); ok {
+			e.Items = append(e.Items, s[string(keys.EndedRun(queue.ID([]byte(items))))])
 		}
 	}
 	slices.SortFunc(e.Items, slices.Compare)
 	for n := range v.Nodes {
 		end := command.NodeEnd{Clears: v.Clears[n], Cause: workflow.NoNode}
-		t, _, err := DecodeTask(s[string(keys.Finished(0, id.Plus(workflow.PlaceOf(n, end.Clears)+1)))])
+		t, _, err := DecodeTask(s[string(keys.Finished(id.Plus(workflow.PlaceOf(n, end.Clears)+1)))])
 		if err != nil {
 			live, _ := m.Task(id.Plus(workflow.PlaceOf(n, end.Clears) + 1)) // a dead letter
 			t = live

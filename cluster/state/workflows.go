@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -188,71 +187,4 @@ func (r *run) workflowView(v *workflow.View) {
 	if v.Late = r.progress.MissedDeadline(); f.fault != "" {
 		v.Error = faultOf(f.fault, f.doc)
 	}
-}
-
-// appendWorkflow encodes the fields that only runs of workflows have.
-func (r *run) appendWorkflow(w *command.Writer) {
-	f := r.workflow
-	w.String(f.doc.Name)
-	w.Uint(uint64(f.doc.Version))
-	w.String(f.runQueue.backfill)
-	w.Uint(f.ticket)
-	w.Int(f.logical)
-	w.Int(f.began)
-	w.String(f.fault)
-	w.Bool(f.cancelPos >= 0)
-	w.Uint(uint64(f.passed))
-	appendClears(w, f.clears)
-	w.Uint(uint64(len(f.signals)))
-	for _, s := range f.signals {
-		w.String(s.name)
-		w.Bytes(s.result)
-	}
-	pinned := make([]uint32, len(r.specs))
-	for i, s := range r.specs {
-		pinned[i] = s.Version
-	}
-	w.Numbers(pinned)
-	f.code.write(w)
-}
-
-// appendClears encodes how many times each node was cleared.
-func appendClears(w *command.Writer, clears map[uint32]uint32) {
-	w.Uint(uint64(len(clears)))
-	for _, n := range slices.Sorted(maps.Keys(clears)) {
-		w.Uint(uint64(n))
-		w.Uint(uint64(clears[n]))
-	}
-}
-
-func readClears(rd *command.Reader) map[uint32]uint32 {
-	n := rd.Count(2)
-	if n == 0 {
-		return nil
-	}
-	clears := make(map[uint32]uint32, n)
-	for range n {
-		node := rd.Uint32()
-		clears[node] = rd.Uint32()
-	}
-	return clears
-}
-
-// appendEndedWorkflow encodes the fields that only ended runs of workflows
-// have.
-func appendEndedWorkflow(w *command.Writer, v *workflow.View) {
-	w.Uint(uint64(v.Version))
-	w.String(v.Backfill)
-	w.Int(v.LogicalDate)
-	w.Int(v.BeganAt)
-	w.Bool(v.Late)
-	w.ID(v.GraphID)
-	appendClears(w, v.Clears)
-	w.Uint(uint64(v.BackfillRuns))
-}
-
-func readEndedWorkflow(r *command.Reader, v *workflow.View) {
-	v.Version, v.Backfill = r.Uint32(), r.String()
-	v.LogicalDate, v.BeganAt, v.Late = r.Int(), r.Int(), r.Bool()
-	v.GraphID, v.Clears, v.BackfillRuns = r.ID(), readClears(r), r.Uint32()
 }

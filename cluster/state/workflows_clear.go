@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 	"github.com/windrow-dev/windrow/workflow"
@@ -117,12 +118,10 @@ func (ws *workflows) noteCleared(r *run, nodes []uint32, c *command.ClearNodes) 
 	if len(c.DecisionState) == 0 {
 		return
 	}
-	w := command.NewWriter(nil)
-	w.Bytes(c.DecisionState)
-	w.IDs(nil)
+	record := codec.Encode(&resumeRecord{State: c.DecisionState})
 	for _, n := range nodes {
 		if state, _, _ := r.progress.State(n); state == 0 && r.plan.calls[n].ask&workflow.DecideBeforeTask != 0 {
-			ws.entry.Put(keys.DecisionState(ws.entry.Shard, r.id.Plus(r.progress.Place(n)+1)), w.Done())
+			ws.entry.Put(keys.DecisionState(r.id.Plus(r.progress.Place(n)+1)), record)
 		}
 	}
 }
@@ -234,12 +233,12 @@ func (ws *workflows) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	ws.restoreEnded(r, c.Ended.Nodes)
 	ws.reholdAll(r)
 	ws.runs.reopenItems(r, c.Ended.Items)
-	ws.entry.Delete(keys.EndedRun(ws.entry.Shard, r.id))
+	ws.entry.Delete(keys.EndedRun(r.id))
 	if v.Error != nil {
 		ws.runTable.forgetTimeout(r.id)
 	}
 	ws.requeueReopened(r, v.BackfillRuns)
-	ws.entry.Put(keys.ByID(ws.entry.Shard, keys.KindRun, r.id), r.record()) // immediately, because the old record may be about to expire
+	ws.entry.Put(keys.ByID(keys.KindRun, r.id), r.record()) // immediately, because the old record may be about to expire
 	return r, nil
 }
 
@@ -320,7 +319,7 @@ func (rt *runTable) noteEnd(r *run, ended int64) {
 
 func (rt *runTable) keepReopened(x *reopened) {
 	rt.addReopened(x)
-	rt.entry.Put(keys.ByID(rt.entry.Shard, keys.KindReopened, x.id), command.Ints(x.ended, x.due))
+	rt.entry.Put(keys.ByID(keys.KindReopened, x.id), x.record())
 }
 
 func (rt *runTable) addReopened(x *reopened) {
@@ -340,18 +339,20 @@ func (rt *runTable) sweepReopened() {
 		rt.entry.Spend()
 		due.Remove(x)
 		delete(rt.reopened, x.id)
-		rt.entry.Delete(keys.ByID(rt.entry.Shard, keys.KindReopened, x.id))
+		rt.entry.Delete(keys.ByID(keys.KindReopened, x.id))
 	}
 }
 
 func (rt *runTable) loadReopened(key, v []byte) error {
-	if len(key) != 3+16 {
-		return fmt.Errorf("%w: key of a reopened run", command.ErrDamaged)
+	if len(key) != 1+16 {
+		return fmt.Errorf("%w: key of a reopened run", codec.ErrDamaged)
 	}
-	x := &reopened{id: queue.ID(key[3:])}
-	err := command.ReadInts(v, &x.ended, &x.due)
-	rt.addReopened(x)
-	return err
+	record, err := codec.Decode[reopenedRecord](v)
+	if err != nil {
+		return err
+	}
+	rt.addReopened(&reopened{id: queue.ID(key[1:]), ended: record.Ended, due: record.Due})
+	return nil
 }
 
 // noteReplaced records for the failed tasks of cleared nodes which tasks replace them.
@@ -359,7 +360,7 @@ func (ws *workflows) noteReplaced(r *run, nodes []uint32, failed map[uint32]queu
 	for _, n := range nodes {
 		old, ok := failed[n]
 		if now := r.id.Plus(r.progress.Place(n) + 1); ok && now != old {
-			ws.entry.Put(keys.Retried(ws.entry.Shard, old), slices.Clone(now[:]))
+			ws.entry.Put(keys.Retried(old), slices.Clone(now[:]))
 		}
 	}
 }

@@ -52,14 +52,6 @@ func (c runCode) release() {
 	}
 }
 
-func (c runCode) write(w *command.Writer) {
-	w.Uint(uint64(len(c)))
-	for _, d := range c {
-		v := documentVersion(d)
-		v.Write(w)
-	}
-}
-
 func documentVersion(d *command.Document) command.DocumentVersion {
 	return command.DocumentVersion{Kind: d.Kind, Name: d.Name, Version: d.Version}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -157,7 +158,7 @@ func (rt *runTable) dropRunQueue(l *runQueue) {
 	delete(rt.due, l)
 	delete(rt.queues, l.runQueueName)
 	delete(rt.dirty.runQueues, l)
-	rt.dirty.deletes = append(rt.dirty.deletes, runQueueKey(rt.entry.Shard, l.runQueueName))
+	rt.dirty.deletes = append(rt.dirty.deletes, runQueueKey(l.runQueueName))
 }
 
 // countFailures sets the number of consecutive failures. Too many of them pause the
@@ -196,43 +197,25 @@ func (ws *workflows) controlWorkflowRuns(c *command.ControlWorkflowRuns) command
 
 func compareRunQueues(a, b *runQueue) int { return a.compare(b.runQueueName) }
 
-func runQueueKey(shard uint16, n runQueueName) []byte {
-	return keys.ByNames(shard, keys.KindRunQueue, n.namespace, n.workflow, n.backfill)
-}
-
-// Flags in the record of a run queue.
-const (
-	runQueuePaused = 1 << iota
-	runQueueOfMap
-)
-
-func (l *runQueue) record() []byte {
-	var flags int64
-	if l.paused {
-		flags |= runQueuePaused
-	}
-	if l.ofMap {
-		flags |= runQueueOfMap
-	}
-	w := command.NewWriter(command.Ints(int64(l.limit), flags, int64(l.failures), int64(l.cancel)))
-	w.Uint(l.cancelling.order)
-	w.ID(l.cancelling.next)
-	return w.Done()
+func runQueueKey(n runQueueName) []byte {
+	return keys.ByNames(keys.KindRunQueue, n.namespace, n.workflow, n.backfill)
 }
 
 func (rt *runTable) loadRunQueue(key, v []byte) error {
 	names, _, ok := keys.Names(key, 3)
 	if !ok {
-		return fmt.Errorf("%w: run queue key", command.ErrDamaged)
+		return fmt.Errorf("%w: run queue key", codec.ErrDamaged)
 	}
 	l := newRunQueue(runQueueName{names[0], names[1], names[2]})
-	r := command.NewReader(v)
-	var flags int64
-	l.limit, flags, l.failures, l.cancel = uint32(r.Int()), r.Int(), uint32(r.Int()), uint64(r.Int())
-	l.paused, l.ofMap = flags&runQueuePaused != 0, flags&runQueueOfMap != 0
-	l.cancelling = cancelling{order: r.Uint(), next: r.ID()}
+	record, err := codec.Decode[runQueueRecord](v)
+	if err != nil {
+		return err
+	}
+	l.limit, l.failures, l.cancel = record.Limit, record.Failures, record.Cancel
+	l.paused, l.ofMap = record.Paused, record.OfMap
+	l.cancelling = cancelling{order: record.CancelOrder, next: record.CancelNext}
 	rt.queues[l.runQueueName] = l
-	return r.Err("run queue")
+	return nil
 }
 
 // cancelling is the progress of cancelling the running runs of a run queue.

@@ -101,7 +101,7 @@ func BenchmarkWorstEntry(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				l := &load{b: b, m: New(0, nowhere{}), index: 1, now: 1e18}
+				l := &load{b: b, m: New(nowhere{}), index: 1, now: 1e18}
 				l.m.Apply(1, firstEntry(Version))
 				run(l)
 				l.drain()
@@ -123,7 +123,7 @@ func poolSlots(l *load) {
 	const slots = 1 << 20
 	s := l.do(&command.OpenSession{Worker: "w"}).Effects.Opened[0]
 	l.do(&command.SetLimit{Session: s, Seq: 1, Running: slots})
-	l.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "large", Attributes: command.Attributes{Slots: slots}})
+	l.do(&command.PutDocument{Kind: command.KindPool, Namespace: "default", Name: "large", Attributes: command.Attributes{PoolSlots: slots}})
 	l.submit(0, 1, func(_ int, s *queue.Spec, _ *command.Call) { s.Pool, s.PoolSlots = "large", slots })
 	l.begin()
 	l.submit(1, 20_000, func(i int, s *queue.Spec, _ *command.Call) { s.Pool, s.PoolSlots = "large", uint32(i) })

@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue/limit"
 )
 
@@ -39,10 +39,10 @@ func deletedSoon(m *Machine) map[string]bool {
 		deleted[string(k)] = true
 	}
 	for _, f := range d.droppedFlows {
-		deleted[string(keys.Flow(m.entry.Shard, f))] = true
+		deleted[string(keys.Flow(f))] = true
 	}
 	for _, l := range d.droppedLimiters {
-		deleted[string(keys.Limiter(m.entry.Shard, l.Name))] = true
+		deleted[string(keys.Limiter(l.Name))] = true
 	}
 	return deleted
 }
@@ -65,7 +65,7 @@ func (w *writtenCheck) same(dirty bool, key, record []byte, of string, args ...a
 func (w *writtenCheck) tasks() {
 	m := w.m
 	for id, t := range m.taskTable.byID {
-		w.same(t.flags&flagDirty != 0, keys.Live(m.entry.Shard, id), m.checkpointer.liveRecord(t), "task %s (%s)", id, t.state)
+		w.same(t.flags&flagDirty != 0, keys.Live(id), m.checkpointer.liveRecord(t), "task %s (%s)", id, t.state)
 		w.limiter(t.spec.speedHint)
 		if c := t.Claim; c != nil {
 			w.limiter(c.Key)
@@ -73,7 +73,7 @@ func (w *writtenCheck) tasks() {
 			w.limiter(c.Run)
 		}
 		f := m.queues.flowOf(t)
-		w.number(m.dirty.flows[f], keys.Flow(m.entry.Shard, f), f.Tag, "fairness key %q", f.Key)
+		w.number(m.dirty.flows[f], keys.Flow(f), f.Tag, "fairness key %q", f.Key)
 	}
 }
 
@@ -82,35 +82,35 @@ func (w *writtenCheck) limiter(l *limit.Limiter) {
 	if l == nil {
 		return
 	}
-	key := keys.Limiter(w.m.entry.Shard, l.Name)
+	key := keys.Limiter(l.Name)
 	if _, ok := w.get(key); !ok && *l == (limit.Limiter{Name: l.Name, Used: l.Used, Woken: l.Woken, Refs: l.Refs, Place: l.Place}) {
 		return
 	}
-	w.same(w.m.dirty.limiters[l], key, command.Ints(int64(l.Limit), int64(l.Rate.N), l.Rate.Per, l.Next), "limiter %v", l.Name)
+	w.same(w.m.dirty.limiters[l], key, encodeLimiter(l), "limiter %v", l.Name)
 }
 
 // number checks a record of one number that is missing while it is 0.
 func (w *writtenCheck) number(dirty bool, key []byte, n int64, of string, args ...any) {
 	if _, ok := w.get(key); ok || n != 0 {
-		w.same(dirty, key, command.Ints(n), of, args...)
+		w.same(dirty, key, codec.Encode(&fairnessRecord{Tag: n}), of, args...)
 	}
 }
 
 func (w *writtenCheck) runs() {
 	m := w.m
 	for id, r := range m.runTable.byID {
-		w.same(r.dirty, keys.LiveRun(m.entry.Shard, id), r.record(), "run %s", id)
+		w.same(r.dirty, keys.LiveRun(id), r.record(), "run %s", id)
 	}
 	for _, l := range m.runTable.queues {
-		w.same(m.dirty.runQueues[l], runQueueKey(m.entry.Shard, l.runQueueName), l.record(), "run queue %v", l.runQueueName)
+		w.same(m.dirty.runQueues[l], runQueueKey(l.runQueueName), l.record(), "run queue %v", l.runQueueName)
 	}
 	for _, list := range m.runTable.pasts {
 		for _, p := range list {
-			w.same(m.dirty.pasts[p], p.key(m.entry.Shard), p.record(), "past run %s", p.run)
+			w.same(m.dirty.pasts[p], p.key(), p.record(), "past run %s", p.run)
 		}
 	}
 	for root, f := range m.runTable.families {
-		w.same(false, keys.ByID(m.entry.Shard, keys.KindFamily, root), command.Ints(f.made), "family of %s", root)
+		w.same(false, keys.ByID(keys.KindFamily, root), f.record(), "family of %s", root)
 	}
 }
 
@@ -118,34 +118,34 @@ func (w *writtenCheck) queues() {
 	m := w.m
 	for n, q := range m.taskTable.queues {
 		l := m.queues.matching.ReadyQueue(n.namespace, n.name)
-		w.same(m.dirty.queues[l], keys.Queue(m.entry.Shard, n.namespace, n.name),
-			command.Ints(l.Virtual, l.RateNext(), int64(q.purge.to), int64(q.purge.done), int64(q.purge.order), q.idleAt), "queue %v", n)
-		w.number(m.dirty.namespaces[l.Namespace], keys.Queue(m.entry.Shard, n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
+		w.same(m.dirty.queues[l], keys.Queue(n.namespace, n.name),
+			encodeQueue(l, q), "queue %v", n)
+		w.number(m.dirty.namespaces[l.Namespace], keys.Queue(n.namespace, ""), l.Namespace.Tag, "namespace %s", n.namespace)
 	}
 }
 
 func (w *writtenCheck) others() {
 	m := w.m
-	w.same(m.dirty.machine || len(m.dirty.namespaces) > 0, keys.Prefix(m.entry.Shard, keys.KindMachine), m.checkpointer.machineRecord(), "the machine")
+	w.same(m.dirty.machine || len(m.dirty.namespaces) > 0, keys.Prefix(keys.KindMachine), m.checkpointer.machineRecord(), "the machine")
 	for id, s := range m.sessions.byID {
-		w.same(m.dirty.sessions[s], keys.Session(m.entry.Shard, id), s.record(), "session %s", id)
+		w.same(m.dirty.sessions[s], keys.Session(id), s.record(), "session %s", id)
 	}
 	for n, s := range m.schedules.byName {
-		w.same(m.dirty.schedules[s], keys.Schedule(m.entry.Shard, n), s.record(), "schedule %v", n)
+		w.same(m.dirty.schedules[s], keys.Schedule(n), s.record(), "schedule %v", n)
 	}
 	for id, g := range m.taskTable.stages {
-		w.same(false, keys.ByID(m.entry.Shard, keys.KindStage, id), g.record(), "stage %s", id)
+		w.same(false, keys.ByID(keys.KindStage, id), g.record(), "stage %s", id)
 	}
 	for id, x := range m.runTable.reopened {
-		w.same(false, keys.ByID(m.entry.Shard, keys.KindReopened, id), command.Ints(x.ended, x.due), "reopened run %s", id)
+		w.same(false, keys.ByID(keys.KindReopened, id), x.record(), "reopened run %s", id)
 	}
 }
 
 // parts compares the assets and webhooks with those that their records lead to.
 func (w *writtenCheck) parts() {
-	m, loaded := w.m, New(0, memory{})
+	m, loaded := w.m, New(memory{})
 	for key, value := range w.stored {
-		switch key[2] {
+		switch key[0] {
 		case keys.KindAsset:
 			w.err = cmp.Or(w.err, loaded.assets.Load([]byte(key), value))
 		case keys.KindHook:

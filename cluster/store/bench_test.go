@@ -12,7 +12,7 @@ import (
 
 // taskKey returns a key in the format of the machine's keys.
 func taskKey(kind byte, n uint64) []byte {
-	k := []byte{0, 0, kind}
+	k := []byte{kind}
 	k = binary.BigEndian.AppendUint64(k, n>>8)
 	return binary.BigEndian.AppendUint64(k, n*0x9e3779b97f4a7c15)
 }
@@ -133,7 +133,7 @@ func BenchmarkLarge(b *testing.B) {
 	b.Run("Load", func(b *testing.B) {
 		for b.Loop() {
 			got := 0
-			if err := s.Load([][]byte{{0, 0, 's'}}, func(_, _ []byte) error { got++; return nil }); err != nil || got != keys {
+			if err := s.Load([][]byte{{'s'}}, func(_, _ []byte) error { got++; return nil }); err != nil || got != keys {
 				b.Fatal(got, err)
 			}
 		}

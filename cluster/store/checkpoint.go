@@ -8,6 +8,8 @@ import (
 	"runtime"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // flush writes and retires a generation. It returns false if the flusher must
@@ -113,25 +115,25 @@ func (s *Store) present(key []byte) bool {
 	return !errors.Is(err, badger.ErrKeyNotFound)
 }
 
-const metaFormat = 1
+// storeFormat is the first byte of the metadata. It stands for the layout of all keys and records.
+const storeFormat = 2
+
+// metaRecord is the stored form of meta.
+type metaRecord struct {
+	Index, Term uint64
+	Time        int64
+}
 
 func (m meta) encode() []byte {
-	b := []byte{metaFormat}
-	b = binary.AppendUvarint(b, m.index)
-	b = binary.AppendUvarint(b, m.term)
-	return binary.AppendVarint(b, m.time)
+	return codec.Append([]byte{storeFormat}, &metaRecord{Index: m.index, Term: m.term, Time: m.time})
 }
 
 func decodeMeta(b []byte) (meta, error) {
-	if len(b) == 0 || b[0] != metaFormat {
-		return meta{}, fmt.Errorf("metadata has an unknown format: %x", b)
+	if len(b) == 0 || b[0] != storeFormat {
+		return meta{}, errors.New("the store has a format that this program cannot read: run the program that wrote it")
 	}
-	r := reader{b: b[1:]}
-	m := meta{index: r.uint(), term: r.uint(), time: r.int()}
-	if r.bad || len(r.b) != 0 {
-		return meta{}, fmt.Errorf("damaged metadata: %x", b)
-	}
-	return m, nil
+	r, err := codec.Decode[metaRecord](b[1:])
+	return meta{index: r.Index, term: r.Term, time: r.Time}, err
 }
 
 // reader decodes the fields of a record.

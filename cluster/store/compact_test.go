@@ -16,8 +16,8 @@ func TestCompact_givesSpaceBack(t *testing.T) {
 	for from := 0; from < tasks; from += 500 {
 		s.Begin()
 		for i := from; i < from+500; i++ {
-			s.Put(keys.Finished(0, taskID(i)), make([]byte, value))
-			s.Expire(0, 60*sec, taskID(i), 1)
+			s.Put(keys.Finished(taskID(i)), make([]byte, value))
+			s.Expire(60*sec, taskID(i), 1)
 		}
 		s.Applied(s.AppliedIndex()+1, 1, sec)
 		mustCheckpoint(t, s)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -34,9 +35,6 @@ const (
 	listTasks = 10_000
 	// never stands for no minute.
 	never = int64(math.MaxInt64)
-
-	listFormat = 1
-	headFormat = 2
 )
 
 // dueMinute returns the first full minute at or after a time.
@@ -212,7 +210,7 @@ func (s *Store) addRun(b *batch, x expiry, head *sweepHead, limit int) (whole bo
 	if head.last == nil && s.staysOn(x, head.at.minute) {
 		return true
 	}
-	prefixes := keys.OfRun(x.shard, x.id)
+	prefixes := keys.OfRun(x.id)
 	if i := slices.IndexFunc(prefixes, func(p []byte) bool { return bytes.HasPrefix(head.last, p) }); i > 0 {
 		prefixes = prefixes[i:]
 	}
@@ -239,10 +237,10 @@ func (s *Store) addRun(b *batch, x expiry, head *sweepHead, limit int) (whole bo
 // scheduled for that minute. It is then unfinished again, or has ended again
 // and expires later.
 func (s *Store) staysOn(x expiry, minute int64) bool {
-	if _, err := s.Get(keys.LiveRun(x.shard, x.id)); err == nil {
+	if _, err := s.Get(keys.LiveRun(x.id)); err == nil {
 		return true
 	}
-	raw, err := s.Get(keys.EndedRun(x.shard, x.id))
+	raw, err := s.Get(keys.EndedRun(x.id))
 	if err != nil {
 		return false
 	}
@@ -252,7 +250,7 @@ func (s *Store) staysOn(x expiry, minute int64) bool {
 
 // aliasStays reports whether a newer task has the id that a client chose for an expired one.
 func (s *Store) aliasStays(x expiry, minute int64) bool {
-	raw, err := s.Get(keys.OfTask(x.shard, x.id, 0)[0])
+	raw, err := s.Get(keys.OfTask(x.id, 0)[0])
 	if err != nil {
 		return false
 	}
@@ -269,7 +267,7 @@ func (s *Store) addTask(b *batch, x expiry, head *sweepHead, limit int) (whole b
 		return true, nil
 	}
 	if x.attempts > manyAttempts {
-		it := s.iterate(s.version, bounds{prefix: keys.Attempt(x.shard, x.id, 0)})
+		it := s.iterate(s.version, bounds{prefix: keys.Attempt(x.id, 0)})
 		defer it.Close()
 		for ; it.Valid(); it.Next() {
 			if len(b.ops) >= limit {
@@ -279,75 +277,59 @@ func (s *Store) addTask(b *batch, x expiry, head *sweepHead, limit int) (whole b
 		}
 		x.attempts = 0
 	}
-	for _, key := range keys.OfTask(x.shard, x.id, x.attempts) {
+	for _, key := range keys.OfTask(x.id, x.attempts) {
 		b.delete(key)
 	}
 	return true, nil
 }
 
+// expiryRecord is an item of a stored list. The minute is in the list's key.
+type expiryRecord struct {
+	ID    queue.ID
+	Run   bool
+	Count uint32 // attempts of a task, or tasks of a run
+}
+
 func encodeList(items []expiry) []byte {
-	b := binary.AppendUvarint([]byte{listFormat}, uint64(len(items)))
-	for i := range items {
-		b = binary.AppendUvarint(b, uint64(items[i].shard))
-		count := uint64(items[i].attempts) << 1
-		if items[i].run {
-			count |= 1
-		}
-		b = binary.AppendUvarint(b, count)
-		b = append(b, items[i].id[:]...)
+	records := make([]expiryRecord, len(items))
+	for i, x := range items {
+		records[i] = expiryRecord{ID: x.id, Run: x.run, Count: x.attempts}
 	}
-	return b
+	return codec.Encode(&records)
 }
 
 func decodeList(b []byte) ([]expiry, error) {
-	if len(b) == 0 || b[0] != listFormat {
-		return nil, fmt.Errorf("an expiry list has an unknown format")
+	records, err := codec.Decode[[]expiryRecord](b)
+	list := make([]expiry, len(records))
+	for i, r := range records {
+		list[i] = expiry{id: r.ID, run: r.Run, attempts: r.Count}
 	}
-	r := reader{b: b[1:]}
-	n := r.uint()
-	if n > uint64(len(r.b))/(1+1+uint64(len(queue.ID{}))) {
-		return nil, fmt.Errorf("a damaged expiry list")
-	}
-	list := make([]expiry, n)
-	for i := range list {
-		shard, count := r.uint(), r.uint()
-		attempts := count >> 1
-		id := r.bytes(uint64(len(queue.ID{})))
-		if r.bad || shard >= ownShard || attempts > math.MaxUint32 {
-			return nil, fmt.Errorf("a damaged expiry list")
-		}
-		list[i] = expiry{shard: uint16(shard), attempts: uint32(attempts), id: queue.ID(id), run: count&1 != 0}
-	}
-	if r.bad || len(r.b) > 0 {
-		return nil, fmt.Errorf("a damaged expiry list")
-	}
-	return list, nil
+	return list, err
+}
+
+// headRecord is the stored form of a sweepHead.
+type headRecord struct {
+	Minute  int64
+	Version uint64
+	Part    uint16
+	Gone    uint32
+	Last    []byte
 }
 
 func (h sweepHead) encode() []byte {
-	b := binary.AppendVarint([]byte{headFormat}, h.at.minute)
-	b = binary.AppendUvarint(b, h.at.version)
-	b = binary.AppendUvarint(b, uint64(h.at.part))
-	b = binary.AppendUvarint(b, uint64(h.gone))
-	return append(b, h.last...)
+	return codec.Encode(&headRecord{Minute: h.at.minute, Version: h.at.version, Part: h.at.part, Gone: uint32(h.gone), Last: h.last})
 }
 
 // maxHeadKey is the longest key of a run's records.
 const maxHeadKey = 64
 
 func decodeHead(b []byte) (sweepHead, error) {
-	if len(b) == 0 || b[0] != headFormat {
-		return sweepHead{}, fmt.Errorf("an expiry header has an unknown format: %x", b)
+	r, err := codec.Decode[headRecord](b)
+	if err != nil {
+		return sweepHead{}, err
 	}
-	r := reader{b: b[1:]}
-	h := sweepHead{at: listAt{minute: r.int(), version: r.uint()}}
-	part, gone := r.uint(), r.uint()
-	if r.bad || len(r.b) > maxHeadKey || h.at.minute < 0 || part > math.MaxUint16 || gone > listTasks {
-		return sweepHead{}, fmt.Errorf("a damaged expiry header: %x", b)
+	if len(r.Last) > maxHeadKey || r.Minute < 0 || r.Gone > listTasks {
+		return sweepHead{}, fmt.Errorf("%w: expiry header %x", codec.ErrDamaged, b)
 	}
-	h.at.part, h.gone = uint16(part), int(gone)
-	if len(r.b) > 0 {
-		h.last = slices.Clone(r.b)
-	}
-	return h, nil
+	return sweepHead{at: listAt{minute: r.Minute, version: r.Version, part: r.Part}, gone: int(r.Gone), last: slices.Clone(r.Last)}, nil
 }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -25,10 +25,10 @@ func taskID(n int) queue.ID {
 func finish(s *Store, now, at int64, from, n int) {
 	s.Begin()
 	for i := from; i < from+n; i++ {
-		for _, k := range keys.OfTask(0, taskID(i), 1) {
+		for _, k := range keys.OfTask(taskID(i), 1) {
 			s.Put(k, fmt.Append(nil, i))
 		}
-		s.Expire(0, at, taskID(i), 1)
+		s.Expire(at, taskID(i), 1)
 	}
 	s.Applied(s.AppliedIndex()+1, 1, now)
 }
@@ -45,7 +45,7 @@ func tick(t *testing.T, s *Store, now int64) {
 func kept(t *testing.T, s *Store) (n int) {
 	t.Helper()
 	err := s.Scan(nil, nil, false, func(k, _ []byte) bool {
-		if !isOwn(k) {
+		if !IsOwn(k) {
 			n++
 		}
 		return true
@@ -68,15 +68,16 @@ const sec = int64(1e9)
 // other.
 func TestExpiry_aliasOfANewerTaskStays(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
-	key := state.AliasKey(0, "default", "mine")
-	alias := queue.ID(key[3:])
+	key := state.AliasKey("default", "mine")
+	alias := queue.ID(key[1:])
 	end := func(now, removed int64) {
-		w := command.NewWriter(nil)
-		w.ID(taskID(0))
-		w.Int(removed)
+		record := struct {
+			Task      queue.ID
+			RemovedAt int64
+		}{taskID(0), removed}
 		s.Begin()
-		s.Put(key, w.Done())
-		s.Expire(0, removed, alias, 0)
+		s.Put(key, codec.Encode(&record))
+		s.Expire(removed, alias, 0)
 		s.Applied(s.AppliedIndex()+1, 1, now)
 	}
 	end(0, minute)
@@ -173,11 +174,11 @@ func TestExpiry_largeRunGoesOn(t *testing.T) {
 	run := taskID(0).Run()
 	const tasks = 2*sweepKeys + 500
 	s.Begin()
-	s.Put(keys.EndedRun(0, run), []byte("run"))
+	s.Put(keys.EndedRun(run), []byte("run"))
 	for i := range uint32(tasks) {
-		s.Put(keys.Finished(0, run.Plus(i+1)), []byte("task"))
+		s.Put(keys.Finished(run.Plus(i+1)), []byte("task"))
 	}
-	s.ExpireRun(0, minute, run, 1)
+	s.ExpireRun(minute, run, 1)
 	s.Applied(s.AppliedIndex()+1, 1, 0)
 	mustCheckpoint(t, s)
 	tick(t, s, 2*minute)
@@ -185,7 +186,7 @@ func TestExpiry_largeRunGoesOn(t *testing.T) {
 		t.Fatalf("%d keys after one sweep", n)
 	}
 	s.Begin()
-	s.Put(keys.Finished(0, run.Plus(1)), []byte("a mark")) // a sweep that started again at the run's first key would find it
+	s.Put(keys.Finished(run.Plus(1)), []byte("a mark")) // a sweep that started again at the run's first key would find it
 	s.Applied(s.AppliedIndex()+1, 1, 2*minute)
 	mustClose(t, s)
 	s = mustOpen(t, small(dir))
@@ -222,10 +223,10 @@ func TestExpiry_ofATaskWithManyAttempts(t *testing.T) {
 	const attempts = sweepKeys + 2000
 	s.Begin()
 	for n := uint32(1); n <= attempts; n++ {
-		s.Put(keys.Attempt(0, taskID(1), n), []byte("x"))
+		s.Put(keys.Attempt(taskID(1), n), []byte("x"))
 	}
-	s.Put(keys.Finished(0, taskID(1)), []byte("x"))
-	s.Expire(0, minute, taskID(1), 4_000_000_000)
+	s.Put(keys.Finished(taskID(1)), []byte("x"))
+	s.Expire(minute, taskID(1), 4_000_000_000)
 	s.Applied(1, 1, 0)
 	mustCheckpoint(t, s)
 	tick(t, s, minute)
@@ -256,8 +257,8 @@ func TestExpiry_headsPassNoTombstones(t *testing.T) {
 }
 
 func FuzzDecodeList(f *testing.F) {
-	f.Add([]byte{listFormat, 0})
-	f.Add(encodeList([]expiry{{shard: 3, attempts: 200, id: taskID(1)}, {id: taskID(2)}}))
+	f.Add([]byte{0})
+	f.Add(encodeList([]expiry{{attempts: 200, id: taskID(1)}, {id: taskID(2)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		list, err := decodeList(b)
 		if err != nil {

@@ -20,7 +20,6 @@ type record struct {
 // Unix epoch at which this may happen.
 type expiry struct {
 	minute   int64
-	shard    uint16
 	attempts uint32 // for a run, the number of its tasks
 	id       queue.ID
 	run      bool // id is that of a run
@@ -49,14 +48,11 @@ type generation struct {
 }
 
 // kindRecords holds the indexes of all records whose keys start with the same
-// bytes. So a scan for the attempts of a task need not check every record.
+// byte. So a scan for the attempts of a task need not check every record.
 type kindRecords struct {
-	begin [kindBytes]byte
-	at    []int32
+	kind byte
+	at   []int32
 }
-
-// kindBytes is the length of the shard and the kind in a record's key.
-const kindBytes = 3
 
 // newGeneration returns an empty generation with space for this number of keys.
 func newGeneration(keys int) *generation {
@@ -91,16 +87,14 @@ func (g *generation) get(key []byte) (r record, ok bool) {
 }
 
 // kind returns the records of the same kind as the key, and creates the list if
-// necessary. There are only a few kinds. A shorter key is padded with zeros.
+// necessary. There are only a few kinds.
 func (g *generation) kind(key []byte) *kindRecords {
-	var begin [kindBytes]byte
-	copy(begin[:], key)
 	for i := range g.kinds {
-		if g.kinds[i].begin == begin {
+		if g.kinds[i].kind == key[0] {
 			return &g.kinds[i]
 		}
 	}
-	g.kinds = append(g.kinds, kindRecords{begin: begin})
+	g.kinds = append(g.kinds, kindRecords{kind: key[0]})
 	return &g.kinds[len(g.kinds)-1]
 }
 
@@ -110,10 +104,9 @@ func (g *generation) collect(dst []record, in bounds) []record {
 	if g == nil {
 		return dst
 	}
-	n := min(len(in.prefix), kindBytes)
 	for i := range g.kinds {
 		k := &g.kinds[i]
-		if !bytes.Equal(k.begin[:n], in.prefix[:n]) {
+		if len(in.prefix) > 0 && k.kind != in.prefix[0] {
 			continue
 		}
 		for _, at := range k.at {

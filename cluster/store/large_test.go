@@ -115,9 +115,9 @@ func TestLarge_expiresWithItsTask(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	id := taskID(1)
 	s.Begin()
-	s.Put(keys.Finished(0, id), make([]byte, 1<<20))
-	s.Put(keys.Result(0, id), make([]byte, 2<<20))
-	s.Expire(0, minute, id, 0)
+	s.Put(keys.Finished(id), make([]byte, 1<<20))
+	s.Put(keys.Result(id), make([]byte, 2<<20))
+	s.Expire(minute, id, 0)
 	s.Applied(1, 1, 1)
 	mustCheckpoint(t, s)
 	if n := pieces(s); n != 3+5 {

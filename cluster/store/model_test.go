@@ -60,7 +60,7 @@ func (h *history) apply(s *Store, e logEntry) {
 		s.Delete([]byte(k))
 	})
 	for _, x := range e.tasks {
-		s.Expire(0, x.at, taskID(x.n), uint32(x.attempts))
+		s.Expire(x.at, taskID(x.n), uint32(x.attempts))
 	}
 	s.Applied(uint64(len(h.entries)), 7, e.now)
 }
@@ -73,7 +73,7 @@ func (e logEntry) each(put func(k, v string), del func(k string)) {
 		del(k)
 	}
 	for _, x := range e.tasks {
-		for _, k := range keys.OfTask(0, taskID(x.n), uint32(x.attempts)) {
+		for _, k := range keys.OfTask(taskID(x.n), uint32(x.attempts)) {
 			put(string(k), fmt.Sprintf("task %d", x.n))
 		}
 	}
@@ -91,7 +91,7 @@ func (h *history) at(index uint64) (content map[string]string, optional map[stri
 	for _, e := range h.entries[:index] {
 		for _, x := range e.tasks {
 			if x.at <= now {
-				for _, k := range keys.OfTask(0, taskID(x.n), uint32(x.attempts)) {
+				for _, k := range keys.OfTask(taskID(x.n), uint32(x.attempts)) {
 					optional[string(k)] = true
 				}
 			}
@@ -117,7 +117,7 @@ func (h *history) check(t rapid.TB, s *Store, in bounds) {
 		return cmp.Compare(a, b)
 	})
 	err := s.Scan(in.prefix, in.from, in.reverse, func(k, v []byte) bool {
-		if isOwn(k) {
+		if IsOwn(k) {
 			return true
 		}
 		for len(want) > 0 && want[0] != string(k) && optional[want[0]] {
@@ -287,7 +287,7 @@ func (m *model) get(rt *rapid.T) {
 }
 
 func (m *model) scan(rt *rapid.T) {
-	in := bounds{prefix: []byte(rapid.SampledFrom([]string{"", "a", "b", "b\xff", "c1", "\x00\x00f", "x"}).Draw(rt, "prefix"))}
+	in := bounds{prefix: []byte(rapid.SampledFrom([]string{"", "a", "b", "b\xff", "c1", "f", "x"}).Draw(rt, "prefix"))}
 	in.reverse = rapid.Bool().Draw(rt, "reverse")
 	if rapid.Bool().Draw(rt, "bounded") {
 		in.from = []byte(modelKey.Draw(rt, "from"))

@@ -22,7 +22,7 @@ import (
 //	pairs  'p', then key length, key, value length, value, as often as fits
 //	end    'e', number of pairs, sha256 of all bytes before this frame
 const (
-	snapshotMagic = "windrow-snapshot 1\n"
+	snapshotMagic = "windrow-snapshot 2\n"
 	frameHead     = 'h'
 	framePairs    = 'p'
 	frameEnd      = 'e'

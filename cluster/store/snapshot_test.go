@@ -52,7 +52,7 @@ func sameContent(t testing.TB, s *Store, want map[string]string) {
 	t.Helper()
 	got := map[string]string{}
 	err := s.Scan(nil, nil, false, func(k, v []byte) bool {
-		if !isOwn(k) {
+		if !IsOwn(k) {
 			got[string(k)] = string(v)
 		}
 		return true

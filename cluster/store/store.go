@@ -1,8 +1,8 @@
 package store
 
 import (
+	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -125,13 +125,13 @@ func (s *Store) Delete(key []byte) {
 
 // Expire implements keys.Sink. It cannot be undone: the keys are deleted even
 // if they are written again in the meantime.
-func (s *Store) Expire(shard uint16, at int64, id queue.ID, attempts uint32) {
-	s.expiring = append(s.expiring, expiry{minute: dueMinute(at), shard: shard, attempts: attempts, id: id})
+func (s *Store) Expire(at int64, id queue.ID, attempts uint32) {
+	s.expiring = append(s.expiring, expiry{minute: dueMinute(at), attempts: attempts, id: id})
 }
 
 // ExpireRun implements keys.Sink. A run that was reopened is kept.
-func (s *Store) ExpireRun(shard uint16, at int64, id queue.ID, tasks uint32) {
-	s.expiring = append(s.expiring, expiry{minute: dueMinute(at), shard: shard, attempts: tasks, id: id, run: true})
+func (s *Store) ExpireRun(at int64, id queue.ID, tasks uint32) {
+	s.expiring = append(s.expiring, expiry{minute: dueMinute(at), attempts: tasks, id: id, run: true})
 }
 
 // Applied ends a log entry. now is the machine's time. All changes of the entry
@@ -288,8 +288,8 @@ func signal(c chan struct{}) {
 	}
 }
 
-// ownShard is the shard of the store's own records. No machine uses it.
-const ownShard = 0xffff
+// ownPrefix starts the keys of the store's own records. No kind of the state machine does.
+const ownPrefix = "\xff\xff"
 
 // Kinds of the store's own records.
 const (
@@ -301,13 +301,14 @@ const (
 )
 
 func ownKey(kind byte) []byte {
-	return append(binary.BigEndian.AppendUint16(nil, ownShard), kind)
+	return append([]byte(ownPrefix), kind)
 }
 
-func isOwn(key []byte) bool { return len(key) >= 2 && key[0] == 0xff && key[1] == 0xff }
+// IsOwn reports whether a record belongs to the store itself. Such records differ between servers.
+func IsOwn(key []byte) bool { return bytes.HasPrefix(key, []byte(ownPrefix)) }
 
 func mustBeForeign(key []byte) {
-	if len(key) == 0 || len(key) > maxKey || isOwn(key) {
-		panic("store: a key is too long, or not in a shard of the state machine")
+	if len(key) == 0 || len(key) > maxKey || IsOwn(key) {
+		panic("store: a key is empty, too long, or reserved for the store")
 	}
 }

@@ -248,7 +248,7 @@ func TestDelete_leavesNoTombstoneOfWhatNeverCame(t *testing.T) {
 		it := txn.NewIterator(o)
 		defer it.Close()
 		for it.Rewind(); it.Valid(); it.Next() {
-			if !isOwn(it.Item().Key()) {
+			if !IsOwn(it.Item().Key()) {
 				n++
 			}
 		}

@@ -1,6 +1,9 @@
 package submit
 
-import "github.com/windrow-dev/windrow/cluster/command"
+import (
+	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
+)
 
 // batchPart is the part of a batch that one command contains.
 type batchPart struct {
@@ -64,7 +67,7 @@ func (b *Batch) taskParts() []batchPart {
 			more := callSize(&list[n]) - traced
 			if at := list[n].Spec; !specs[at] {
 				specs[at] = true
-				more += len(command.AppendSpec(nil, &b.calls.Specs[at]))
+				more += len(codec.Encode(&b.calls.Specs[at]))
 			}
 			if n > 0 && size+more > command.MaxCommand {
 				break

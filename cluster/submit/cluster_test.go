@@ -33,10 +33,10 @@ func (nowhere) Put(k, v []byte) {
 	}
 }
 
-func (nowhere) Delete([]byte)                             {}
-func (nowhere) Expire(uint16, int64, queue.ID, uint32)    {}
-func (nowhere) ExpireRun(uint16, int64, queue.ID, uint32) {}
-func (*testCluster) CatchUp(context.Context) error        { return nil }
+func (nowhere) Delete([]byte)                      {}
+func (nowhere) Expire(int64, queue.ID, uint32)     {}
+func (nowhere) ExpireRun(int64, queue.ID, uint32)  {}
+func (*testCluster) CatchUp(context.Context) error { return nil }
 
 func (*testCluster) ClientTask(string, string) (queue.View, bool, error) {
 	return queue.View{}, false, nil
@@ -49,19 +49,19 @@ func (*testCluster) Put(_ context.Context, body io.Reader, _ string) (string, in
 }
 
 func newTestCluster(t *testing.T) (*testCluster, *Submitter) {
-	c := &testCluster{Machine: state.New(0, nowhere{}), t: t}
+	c := &testCluster{Machine: state.New(nowhere{}), t: t}
 	c.module("etl", `[{"name":"load"},{"name":"main"}]`)
 	return c, New(Config{Cluster: c, Log: slog.New(slog.DiscardHandler)})
 }
 
 // apply applies a command as the log would.
 func (c *testCluster) apply(cmd command.Command) (command.Result, error) {
-	raw := command.Encode(0, cmd)
+	raw := command.Encode(cmd)
 	if len(raw)+4 > queue.MaxProposal {
 		return command.Result{}, fmt.Errorf("%T has %d bytes, too many for the log", cmd, len(raw))
 	}
 	c.index++
-	return c.Apply(c.index, command.AppendCommand(command.AppendBatch(nil, 1e18, 1), raw)).Results[0], nil
+	return c.Apply(c.index, command.EncodeBatch(1e18, raw)).Results[0], nil
 }
 
 // do applies a command that must be accepted.

@@ -56,7 +56,7 @@ func (w *Workflow) checkPools() error {
 			if name == "" {
 				continue
 			}
-			if d, ok := w.graph.submitter.cluster.Document(command.KindPool, w.graph.namespace, name, 0); !ok || d.Attributes.Slots < slots {
+			if d, ok := w.graph.submitter.cluster.Document(command.KindPool, w.graph.namespace, name, 0); !ok || d.Attributes.PoolSlots < slots {
 				return Refuse(wire.CodePoolNotFound, "no pool %q with enough slots: create it with windrow queue pool set %s --slots %d, or more",
 					name, name, max(slots, 1))
 			}

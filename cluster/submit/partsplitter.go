@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -40,7 +41,7 @@ func (c *partSplitter) last(size int) *command.GraphPart {
 // node appends a node and returns its index.
 func (c *partSplitter) node(g command.GraphNode) uint32 {
 	call := &g.Call
-	size := nodeOverhead + len(g.Name) + 2*len(g.Ups) + len(g.Logic) + len(g.Starts.Name) + 5*len(g.RequiredSetups) + callSize(call)
+	size := nodeOverhead + len(g.Name) + 3*len(g.Ups) + len(g.Logic) + len(g.Starts.Name) + 5*len(g.RequiredSetups) + callSize(call)
 	for _, name := range slices.Concat(g.Outlets, g.Assignees) {
 		size += len(name) + 2
 	}
@@ -59,7 +60,7 @@ func (c *partSplitter) spec(p *command.GraphPart, s *queue.Spec, global uint32) 
 		n = uint32(len(p.Specs))
 		c.at[global] = n
 		p.Specs = append(p.Specs, *s)
-		c.size += len(command.AppendSpec(nil, s))
+		c.size += len(codec.Encode(s))
 	}
 	return n
 }

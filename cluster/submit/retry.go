@@ -29,7 +29,7 @@ func (b *Batch) AddRetry(failed *queue.Detail, version uint32) error {
 		spec:    failed.Spec,
 		payload: failed.Payload,
 		call: command.Call{
-			Replays: failed.ID, Shadow: failed.Shadow, UniqueKey: failed.UniqueKey, FairnessKey: failed.FairnessKey,
+			RetryOf: failed.ID, Shadow: failed.Shadow, UniqueKey: failed.UniqueKey, FairnessKey: failed.FairnessKey,
 			ConcurrencyKey: failed.ConcurrencyKey, ConcurrencyLimit: failed.ConcurrencyLimit,
 		},
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -68,7 +69,7 @@ func (s *Submitter) canvasTemplate(ctx context.Context, in scope, canvas *wire.C
 	}
 	run, err := r.part(0)
 	run.ID = queue.ID{}
-	return run.Append(nil), err
+	return codec.Encode(&run), err
 }
 
 // nextTickTemplate checks the task that computes the ticks of a schedule.
@@ -118,12 +119,12 @@ func addAssets(template []byte, d *wire.ScheduleDefinition) ([]byte, error) {
 			return nil, wire.InField("assets", err)
 		}
 	}
-	run, err := command.DecodeRunTemplate(template)
+	run, err := codec.Decode[command.NewRun](template)
 	if err != nil {
 		return nil, err
 	}
 	run.Assets = names
-	return run.Append(nil), nil
+	return codec.Encode(&run), nil
 }
 
 // checkParams checks the schema of a workflow's parameters, and that runs of its schedule

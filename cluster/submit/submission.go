@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -269,10 +270,10 @@ func (b *submission) addSpec(s *queue.Spec) uint32 {
 		b.calls.Specs = append(b.calls.Specs, *s)
 		return 0
 	case b.specs == nil:
-		b.last = command.AppendSpec(nil, &b.calls.Specs[0])
+		b.last = codec.Encode(&b.calls.Specs[0])
 		b.specs = map[string]uint32{string(b.last): 0}
 	}
-	b.scratch = command.AppendSpec(b.scratch[:0], s)
+	b.scratch = codec.Append(b.scratch[:0], s)
 	if bytes.Equal(b.scratch, b.last) {
 		return b.lastAt
 	}

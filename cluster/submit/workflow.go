@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -280,7 +281,7 @@ func (w *Workflow) digest(body []byte) string {
 	sum := sha256.New()
 	sum.Write(body)
 	for i := range w.graph.parts.list {
-		sum.Write(w.graph.parts.list[i].Append(nil))
+		sum.Write(codec.Encode(&w.graph.parts.list[i]))
 	}
 	own := w.options
 	own.Plan = queue.ID{}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/queue/tracing"
@@ -153,5 +154,5 @@ func tickRun(name string, declared, params json.RawMessage) ([]byte, error) {
 	}
 	meta, err := (&WorkflowRunMeta{Workflow: name, Type: "scheduled", Params: all}).encode()
 	run := command.NewRun{Kind: command.KindWorkflow, Meta: meta, Workflow: name}
-	return run.Append(nil), err
+	return codec.Encode(&run), err
 }

@@ -158,8 +158,8 @@ func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 // keepAccess copies the state of a backup, with the tokens and the audit log that the cluster has now.
 // Otherwise, a restore would undo revocations and hide what has happened since the backup.
 func (s *Service) keepAccess(to io.Writer, snapshot io.Reader) error {
-	return store.Overlay(to, snapshot, s.server.Store(), keys.ByNames(server.Shard, keys.KindDocument, command.KindToken),
-		keys.Prefix(server.Shard, keys.KindAudit), keys.Prefix(server.Shard, keys.KindAuditHead))
+	return store.Overlay(to, snapshot, s.server.Store(), keys.ByNames(keys.KindDocument, command.KindToken),
+		keys.Prefix(keys.KindAudit), keys.Prefix(keys.KindAuditHead))
 }
 
 // restoreCopies is the number of copies of the state that exist on the disk during a

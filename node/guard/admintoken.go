@@ -14,7 +14,6 @@ import (
 	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/secretfile"
-	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -41,7 +40,7 @@ func (g *Guard) CreateAdminToken(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the administrator's token: %w", err)
 	}
-	r, _, err := g.server.Cluster().Propose(ctx, command.Encode(server.Shard, nodes.PutToken(token.Sum())))
+	r, _, err := g.server.Cluster().Propose(ctx, command.Encode(nodes.PutToken(token.Sum())))
 	if err == nil && r.Code != command.OK {
 		err = fmt.Errorf("rejected: %s: %s", r.Code, r.Detail)
 	}

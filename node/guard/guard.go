@@ -159,7 +159,7 @@ func (g *Guard) storeUsed(ctx context.Context, age time.Duration) {
 		put, err := nodes.TokenDocument(id, token.Sum(), record)
 		if err == nil {
 			put.IfVersion = d.Version // the token may be revoked meanwhile
-			_, _, err = g.server.Cluster().Propose(ctx, command.Encode(server.Shard, put))
+			_, _, err = g.server.Cluster().Propose(ctx, command.Encode(put))
 		}
 		if err != nil {
 			g.server.Log.Debug("failed to store the last use of a token, retrying", "id", id, "err", err)

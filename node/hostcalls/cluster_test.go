@@ -21,7 +21,7 @@ func TestHostCalls_needAnAttempt(t *testing.T) {
 	waiting := queue.ID{1}
 	submit := &command.Submit{Namespace: "default", Calls: command.Calls{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")},
 		List: []command.Call{{ID: waiting, Payload: (&queue.Payload{}).Append(nil)}}}}
-	r.Apply(1, 1, command.AppendCommand(command.AppendCommand(command.AppendBatch(nil, 1e18, 2), command.Encode(server.Shard, module)), command.Encode(server.Shard, submit)))
+	r.Apply(1, 1, command.EncodeBatch(1e18, command.Encode(module), command.Encode(submit)))
 
 	calls := clusterCalls{server: server.New(server.Config{Replica: r})}
 	if task, ok := calls.attempt(waiting, queue.Fence{}); ok || task.ID != waiting {

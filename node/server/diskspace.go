@@ -71,9 +71,6 @@ func (s *Server) checkSpaceToLead(cmds []command.Command) error {
 
 // check checks a command of another node on the leader.
 func (s *Server) check(cmd []byte) command.Result {
-	if to, err := command.Shard(cmd); err != nil || to != Shard {
-		return command.Result{Code: command.CodeVersion, Detail: fmt.Sprintf("the leader %s does not have the command's shard", s.ID)}
-	}
 	c, err := command.Decode(cmd)
 	if err != nil {
 		return command.Result{Code: command.CodeVersion, Detail: fmt.Sprintf("the leader %s cannot read the command: %v", s.ID, err)}

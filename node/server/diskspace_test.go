@@ -31,7 +31,7 @@ func submitOf(calls int) []byte {
 	for i := range calls {
 		c.Calls.List = append(c.Calls.List, command.Call{ID: queue.ID{byte(i)}, Payload: (&queue.Payload{Args: []byte(`[1,2,3]`)}).Append(nil)})
 	}
-	return command.Encode(Shard, c)
+	return command.Encode(c)
 }
 
 // The leader keeps commands that cannot be applied out of the log. While its
@@ -47,10 +47,9 @@ func TestCheck(t *testing.T) {
 		"nothing":                   {nil, false, command.CodeVersion},
 		"unknown verb":              {[]byte{0, 250}, false, command.CodeVersion},
 		"cut off":                   {damaged[:len(damaged)-2], false, command.CodeVersion},
-		"another shard":             {command.Encode(3, &command.Continue{}), false, command.CodeVersion},
 		"new work on a full disk":   {submitOf(1), true, wire.CodeDiskFull},
 		"a key on a full disk":      {submitOf(0), true, command.OK},
-		"end of work on a full one": {command.Encode(Shard, &command.Revoke{Namespace: "default"}), true, command.OK},
+		"end of work on a full one": {command.Encode(&command.Revoke{Namespace: "default"}), true, command.OK},
 	} {
 		r := checking(t, tc.low).check(tc.cmd)
 		if r.Code != tc.code || tc.code != command.OK && !strings.Contains(r.Detail, "n7") {

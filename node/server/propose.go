@@ -17,9 +17,6 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Shard is the number of the only shard. Keys, commands and routes contain it.
-const Shard = 0
-
 // Propose implements endpoint.Proposer. It refuses new work while this node's disk is low.
 // The leader checks its own disk. The state machine checks the token of the request in ctx.
 func (s *Server) Propose(ctx context.Context, c command.Command) (command.Result, uint64, error) {
@@ -34,7 +31,7 @@ func (s *Server) Propose(ctx context.Context, c command.Command) (command.Result
 	if by := submit.SenderOf(ctx); by.Token != "" {
 		sent = &command.Authorized{Token: by.Token, Digest: by.Digest, Command: c}
 	}
-	r, index, err := s.cluster.Propose(ctx, command.Encode(Shard, sent))
+	r, index, err := s.cluster.Propose(ctx, command.Encode(sent))
 	if span != nil {
 		span.Set(tracing.String(tracing.Command, strings.TrimPrefix(fmt.Sprintf("%T", c), "*command.")), tracing.Int(tracing.LogIndex, index))
 		span.EndWith(err)
@@ -77,7 +74,7 @@ func (p LeaderProposer) Propose(ctx context.Context, cmds ...command.Command) ([
 		if r := p.s.CheckVersion(c); r.Code != command.OK {
 			return nil, errors.New(r.Detail)
 		}
-		raw[i] = command.Encode(Shard, c)
+		raw[i] = command.Encode(c)
 	}
 	results, _, err := p.s.cluster.ProposeAll(ctx, raw)
 	return results, err

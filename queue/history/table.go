@@ -2,9 +2,12 @@ package history
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
+	"fmt"
+	"math"
 	"slices"
+
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Name identifies a series: the tasks with one name in one queue.
@@ -25,9 +28,6 @@ const (
 	maxNamespaces = 400 // with a series Other
 	maxName       = 200 // bytes of the name of a task or queue
 )
-
-// tableFormat is the first byte of an encoded table.
-const tableFormat = 1
 
 // Table contains the counts of all series in a period.
 type Table struct {
@@ -102,131 +102,94 @@ func (t *Table) Merge(o *Table) {
 	})
 }
 
+// tableRecord is the stored form of a table.
+type tableRecord struct {
+	Start  int64
+	Series []seriesRecord
+}
+
+type seriesRecord struct {
+	Name   Name
+	Counts []byte // an encoded countsRecord, so that a reader can skip other namespaces
+}
+
+type countsRecord struct {
+	Events    [events]uint64
+	Wait, Run timesRecord
+}
+
+// timesRecord stores a histogram in two lists of small numbers. A list of bins would be twice as large.
+type timesRecord struct {
+	Sum, Max uint64
+	Steps    []uint16 // distance of each bin from the one before
+	Counts   []uint32
+}
+
 // Append encodes a table.
 func (t *Table) Append(b []byte) []byte {
-	b = binary.AppendVarint(append(b, tableFormat), t.Start)
-	b = binary.AppendUvarint(b, uint64(len(t.series)))
+	record := tableRecord{Start: t.Start}
 	t.Each(func(n Name, c *Counts) {
-		body := c.append(nil)
-		for _, text := range [...]string{n.Namespace, n.Task, n.Queue, string(body)} {
-			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
-		}
+		counts := codec.Encode(&countsRecord{Events: c.Events, Wait: c.Wait.record(), Run: c.Run.record()})
+		record.Series = append(record.Series, seriesRecord{Name: n, Counts: counts})
 	})
-	return b
+	return codec.Append(b, &record)
 }
-
-func (c *Counts) append(b []byte) []byte {
-	for _, n := range c.Events {
-		b = binary.AppendUvarint(b, n)
-	}
-	for _, t := range [...]*Times{&c.Wait, &c.Run} {
-		b = binary.AppendUvarint(b, t.Sum)
-		b = binary.AppendUvarint(b, t.Max)
-		b = binary.AppendUvarint(b, uint64(len(t.Histogram)))
-		last := uint16(0)
-		for _, bin := range t.Histogram {
-			b = binary.AppendUvarint(b, uint64(bin.At-last))
-			b = binary.AppendUvarint(b, uint64(bin.N))
-			last = bin.At
-		}
-	}
-	return b
-}
-
-var errDamaged = errors.New("damaged task history")
 
 // Decode decodes a table, or only the series of one namespace if that is not empty.
 func Decode(b []byte, namespace string) (*Table, error) {
-	r := reader{b: b}
-	if r.byte() != tableFormat {
-		return nil, errDamaged
+	record, err := codec.Decode[tableRecord](b)
+	if err != nil {
+		return nil, err
 	}
-	t := NewTable(r.int())
-	for n := r.uint(); n > 0 && !r.bad; n-- {
-		name := Name{Namespace: string(r.bytes())}
-		task, queue, body := r.bytes(), r.bytes(), r.bytes()
-		if r.bad || namespace != "" && name.Namespace != namespace {
+	t := NewTable(record.Start)
+	for _, series := range record.Series {
+		if namespace != "" && series.Name.Namespace != namespace {
 			continue
 		}
-		name.Task, name.Queue = string(task), string(queue)
-		c := t.Counts(name)
-		if c == nil || !c.decode(body) {
-			return nil, errDamaged
+		counts, err := codec.Decode[countsRecord](series.Counts)
+		if err != nil {
+			return nil, err
 		}
-	}
-	if r.bad || len(r.b) > 0 {
-		return nil, errDamaged
+		c := t.Counts(series.Name)
+		if c == nil {
+			return nil, fmt.Errorf("%w: the task history has too many series", codec.ErrDamaged)
+		}
+		*c = Counts{Events: counts.Events, Wait: counts.Wait.times(), Run: counts.Run.times()}
 	}
 	return t, nil
 }
 
-func (c *Counts) decode(b []byte) bool {
-	r := reader{b: b}
-	for i := range c.Events {
-		c.Events[i] = r.uint()
+func (t *Times) record() timesRecord {
+	r := timesRecord{Sum: t.Sum, Max: t.Max, Steps: make([]uint16, len(t.Histogram)), Counts: make([]uint32, len(t.Histogram))}
+	var last uint16
+	for i, bin := range t.Histogram {
+		r.Steps[i], r.Counts[i] = bin.At-last, bin.N
+		last = bin.At
 	}
-	for _, t := range [...]*Times{&c.Wait, &c.Run} {
-		t.Sum, t.Max = r.uint(), r.uint()
-		at := uint64(0)
-		n := r.uint()
-		if n > uint64(len(r.b)/2) {
-			return false
+	return r
+}
+
+func (r *timesRecord) times() Times {
+	t := Times{Sum: r.Sum, Max: r.Max, Histogram: slices.Grow(Histogram(nil), len(r.Steps))}
+	var at uint16
+	for i, step := range r.Steps {
+		at += step
+		t.Histogram = append(t.Histogram, Bin{At: at, N: r.Counts[i]})
+	}
+	return t
+}
+
+// FinishDecoding checks that the bins are sorted and that none is empty.
+func (r *timesRecord) FinishDecoding() error {
+	if len(r.Steps) != len(r.Counts) || slices.Contains(r.Counts, 0) {
+		return errors.New("a bin has no count")
+	}
+	at := 0
+	for i, step := range r.Steps {
+		at += int(step)
+		if at > math.MaxUint16 || i > 0 && step == 0 {
+			return errors.New("the bins are not sorted")
 		}
-		if n > 0 {
-			t.Histogram = make(Histogram, 0, n)
-		}
-		for i := range n {
-			step := r.uint()
-			at += step
-			count := r.uint()
-			if step > 1<<16 || at >= 1<<16 || i > 0 && step == 0 || count == 0 || count >= 1<<32 {
-				return false
-			}
-			t.Histogram = append(t.Histogram, Bin{At: uint16(at), N: uint32(count)})
-		}
 	}
-	return !r.bad && len(r.b) == 0
-}
-
-// reader reads the parts of an encoded table. After damaged data, bad is set and all
-// results are zero.
-type reader struct {
-	b   []byte
-	bad bool
-}
-
-func (r *reader) byte() byte {
-	if len(r.b) == 0 {
-		r.bad = true
-		return 0
-	}
-	c := r.b[0]
-	r.b = r.b[1:]
-	return c
-}
-
-func (r *reader) uint() uint64 {
-	v, n := binary.Uvarint(r.b)
-	if n <= 0 {
-		r.bad, r.b = true, nil
-		return 0
-	}
-	r.b = r.b[n:]
-	return v
-}
-
-func (r *reader) int() int64 {
-	v := r.uint()
-	return int64(v>>1) ^ -int64(v&1) // as binary.Varint
-}
-
-func (r *reader) bytes() []byte {
-	n := r.uint()
-	if n > uint64(len(r.b)) {
-		r.bad, r.b = true, nil
-		return nil
-	}
-	v := r.b[:n]
-	r.b = r.b[n:]
-	return v
+	return nil
 }

@@ -79,7 +79,7 @@ type Push struct {
 type Assignment struct {
 	Fence    queue.Fence
 	ID       queue.ID
-	Spec     *queue.Spec // shared between assignments: do not change it
+	Spec     *queue.Spec `codec:"-"` // shared between assignments: do not change it
 	Digest   string      // of the module
 	Attempt  uint32      // 1 for the first
 	Delivery uint32

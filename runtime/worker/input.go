@@ -34,7 +34,7 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),
-		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly, SharesFiles: p.Files != nil,
+		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly, SharesFiles: p.SharesFiles,
 	}, nil
 }
 
@@ -132,7 +132,7 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 	if err != nil {
 		return nil, &fault{err: &queue.Error{Type: queue.ErrFatal, Message: err.Error()}}, true
 	}
-	if p.Files != nil {
+	if p.SharesFiles {
 		j.files = &sharedFiles{layers: p.Files}
 	}
 	if j.continues {

@@ -41,7 +41,7 @@ func TestAlteredStore_serverRebuildsItself(t *testing.T) {
 			t.Fatal(err)
 		}
 		if number%2 == 0 {
-			forgotten[string(keys.Live(0, id))] = true
+			forgotten[string(keys.Live(id))] = true
 		}
 	}
 	forget(t, n, forgotten)
@@ -84,10 +84,10 @@ func forget(t *testing.T, n *testnode.Node, keys map[string]bool) {
 	from, to := open(dir), open(dir+"-copy")
 	left := 0
 	to.Begin()
-	err := from.Load([][]byte{shardPrefix}, func(key, value []byte) error {
+	err := from.Load([][]byte{nil}, func(key, value []byte) error {
 		if keys[string(key)] {
 			left++
-		} else {
+		} else if !store.IsOwn(key) {
 			to.Put(key, value)
 		}
 		return nil

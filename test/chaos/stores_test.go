@@ -16,13 +16,10 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-// records maps each key of a server's shard to a digest of its value. It
+// records maps each key of a server's state to a digest of its value. It
 // excludes internal data of the store, such as expiry lists, which differ
 // between servers.
 type records map[string][sha256.Size]byte
-
-// shardPrefix is the key prefix of the only shard.
-var shardPrefix = []byte{0, 0}
 
 func openStore(t testing.TB, dataDir string) *store.Store {
 	t.Helper()
@@ -53,8 +50,8 @@ func TestReadStore_omitsOnlyExpiredRecords(t *testing.T) {
 	s.Begin()
 	for i := range uint32(expired + 1) {
 		id := queue.ID{1}.Plus(i)
-		if s.Put(keys.Input(0, id), []byte("x")); i < expired {
-			s.Expire(0, 0, id, 0)
+		if s.Put(keys.Input(id), []byte("x")); i < expired {
+			s.Expire(0, id, 0)
 		}
 	}
 	s.Applied(1, 1, 1)
@@ -74,8 +71,10 @@ func readStore(t testing.TB, dataDir string) (uint64, records) {
 	s := openStore(t, dataDir)
 	defer func() { _ = s.Close() }()
 	all := records{}
-	if err := s.Load([][]byte{shardPrefix}, func(key, value []byte) error {
-		all[string(key)] = sha256.Sum256(value)
+	if err := s.Load([][]byte{nil}, func(key, value []byte) error {
+		if !store.IsOwn(key) {
+			all[string(key)] = sha256.Sum256(value)
+		}
 		return nil
 	}); err != nil {
 		t.Fatal(err)

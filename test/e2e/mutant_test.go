@@ -106,7 +106,7 @@ var mutants = []mutant{
 		"	info, err := read(b, &lim)\n", "	info, err := &Info{Kind: Command}, error(nil)\n"}},
 		"TestBadModules", "422"},
 	{"a follower that was away catches up", []change{{"cluster/fsm.go",
-		"	if err := f.shard.Restore(r); err != nil {", "	if err := error(nil); err != nil {"}},
+		"	if err := f.state.Restore(r); err != nil {", "	if err := error(nil); err != nil {"}},
 		"TestFollowerFarBehind", "to catch up|does not have task|another list|ended"},
 	{"a folder belongs to one node", []change{{"cluster/folder/folder.go",
 		"	if err == nil && !held {", "	if err == nil && !held && false {"}},

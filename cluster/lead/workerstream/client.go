@@ -42,7 +42,7 @@ func greet(s Stream, h *workerproto.Hello) (workerproto.HelloReply, error) {
 	if err := s.SetReadDeadline(time.Now().Add(helloWithin)); err != nil {
 		return workerproto.HelloReply{}, err
 	}
-	if err := s.Send(encodeHello(h)); err != nil {
+	if err := s.Send(encodeGreeting(kindHello, *h)); err != nil {
 		return workerproto.HelloReply{}, err
 	}
 	frame, err := s.Recv()
@@ -105,18 +105,18 @@ func (r *streamConn) Recv(ctx context.Context) (workerproto.Push, error) {
 
 // Heartbeat implements Conn.
 func (r *streamConn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) error {
-	_, err := r.ask(ctx, func(n uint64) []byte { return encodeBeat(n, &b) })
+	_, err := r.ask(ctx, func(n uint64) []byte { return encodeNumbered(kindBeat, n, b) })
 	return err
 }
 
 // Report implements Conn.
 func (r *streamConn) Report(ctx context.Context, x *workerproto.Report) (workerproto.ReportReply, error) {
-	return r.ask(ctx, func(n uint64) []byte { return encodeReport(n, x) })
+	return r.ask(ctx, func(n uint64) []byte { return encodeNumbered(kindReport, n, *x) })
 }
 
 // End implements Conn.
 func (r *streamConn) End(ctx context.Context, begun []queue.Fence) error {
-	_, err := r.ask(ctx, func(n uint64) []byte { return encodeEnd(n, begun) })
+	_, err := r.ask(ctx, func(n uint64) []byte { return encodeNumbered(kindEnd, n, begun) })
 	return err
 }
 
@@ -184,7 +184,7 @@ func (r *streamConn) receive() error {
 			default:
 			}
 		case kindAnswer:
-			n, a, err := decodeAnswer(frame)
+			n, a, err := decodeNumbered[workerproto.ReportReply](kindAnswer, frame)
 			if err != nil {
 				return err
 			}

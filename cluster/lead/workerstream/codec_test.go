@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"reflect"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -63,16 +62,15 @@ func noEmpty(v reflect.Value) {
 
 func TestHelloComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := &workerproto.Hello{Worker: rapid.String().Draw(t, "worker"), Incarnation: rapid.Uint64().Draw(t, "incarnation"),
+		h := workerproto.Hello{Worker: rapid.String().Draw(t, "worker"), Incarnation: rapid.Uint64().Draw(t, "incarnation"),
 			Queues: texts(t, "queues"), Labels: texts(t, "labels"), Session: fences.Draw(t, "session")}
 		for range rapid.IntRange(0, 5).Draw(t, "held") {
 			h.Held = append(h.Held, workerproto.HeldAssignment{ID: ids.Draw(t, "id"), Fence: fences.Draw(t, "fence"), Begun: rapid.Bool().Draw(t, "begun")})
 		}
-		got, can, err := decodeHello(encodeHello(h))
+		got, err := decodeGreeting[workerproto.Hello](kindHello, encodeGreeting(kindHello, h))
 		same(t, got, h, err)
-		same(t, can, skills{cpuTimeout: true, origin: true}, nil)
 		a := workerproto.HelloReply{Session: fences.Draw(t, "attached"), Resumed: rapid.Bool().Draw(t, "resumed"), Concurrency: rapid.Uint32().Draw(t, "concurrency")}
-		back, err := decodeAttached(encodeAttached(a))
+		back, err := decodeAttached(encodeGreeting(kindAttached, a))
 		same(t, back, a, err)
 	})
 }
@@ -101,42 +99,15 @@ func TestPushComesBack(t *testing.T) {
 		if n := rapid.Uint32().Draw(t, "concurrency"); n%2 == 0 {
 			p.Concurrency = &n
 		}
-		got, err := decodePush(encodePush(&p, skills{cpuTimeout: true, origin: true}))
+		got, err := decodePush(encodePush(&p))
 		same(t, got, p, err)
 	})
-}
-
-// Workers of earlier programs cannot read a spec with a CPUTimeout, or an origin.
-func TestOldWorker_getsWhatItCanRead(t *testing.T) {
-	w := begin(kindHello, 0) // as an earlier program encodes it
-	w.Byte(protocol)
-	w.String("w")
-	w.Uint(1)
-	w.Strings(nil)
-	w.Strings([]string{"zone=a"})
-	w.Fence(queue.Fence{})
-	w.Uint(0)
-	h, can, err := decodeHello(w.Done())
-	if err != nil || can != (skills{}) || !slices.Equal(h.Labels, []string{"zone=a"}) {
-		t.Fatalf("%+v, can %v, %v", h, can, err)
-	}
-	spec := queue.DefaultSpec("n", "m", "t")
-	plain := encodePush(&workerproto.Push{Assignments: []workerproto.Assignment{{Spec: &spec}}}, skills{})
-	limited := spec
-	limited.CPUTimeout = 1
-	p := &workerproto.Push{Assignments: []workerproto.Assignment{{Spec: &limited, Origin: workerproto.Origin{Retries: 1}}}}
-	if !bytes.Equal(encodePush(p, skills{}), plain) || limited.CPUTimeout != 1 {
-		t.Error("an old worker gets a CPUTimeout or an origin")
-	}
-	if got, err := decodePush(encodePush(p, skills{cpuTimeout: true})); err != nil || got.Assignments[0].Spec.CPUTimeout != 1 {
-		t.Errorf("a new worker gets %+v, %v", got, err)
-	}
 }
 
 func TestReportComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.Uint64().Draw(t, "number")
-		r := &workerproto.Report{Limit: workerproto.Limit{Seq: rapid.Uint64().Draw(t, "seq"), Running: rapid.Uint32().Draw(t, "running"),
+		r := workerproto.Report{Limit: workerproto.Limit{Seq: rapid.Uint64().Draw(t, "seq"), Running: rapid.Uint32().Draw(t, "running"),
 			Prefetch: rapid.Uint32().Draw(t, "prefetch")}}
 		for range rapid.IntRange(0, 4).Draw(t, "backs") {
 			r.HandBacks = append(r.HandBacks, queue.AssignmentRef{ID: ids.Draw(t, "id"), Fence: fences.Draw(t, "fence")})
@@ -151,7 +122,7 @@ func TestReportComesBack(t *testing.T) {
 			}
 			r.Results = append(r.Results, x)
 		}
-		back, got, err := decodeReport(encodeReport(n, r))
+		back, got, err := decodeNumbered[workerproto.Report](kindReport, encodeNumbered(kindReport, n, r))
 		same(t, got, r, err)
 		same(t, back, n, err)
 	})
@@ -165,21 +136,21 @@ func TestSmallMessagesComeBack(t *testing.T) {
 			b.Begun = append(b.Begun, workerproto.Begun{ID: ids.Draw(t, "id"), Fence: fences.Draw(t, "fence"), At: rapid.Int64().Draw(t, "at"),
 				Progress: rapid.SampledFrom([][]byte{nil, []byte("7")}).Draw(t, "progress")})
 		}
-		m, got, err := decodeBeat(encodeBeat(n, &b))
+		m, got, err := decodeNumbered[workerproto.Heartbeat](kindBeat, encodeNumbered(kindBeat, n, b))
 		same(t, got, b, err)
 		same(t, m, n, err)
 		list := rapid.SliceOfN(fences, 0, 4).Draw(t, "fences")
-		m, begun, err := decodeEnd(encodeEnd(n, list))
+		m, begun, err := decodeNumbered[[]queue.Fence](kindEnd, encodeNumbered(kindEnd, n, list))
 		same(t, begun, list, err)
 		same(t, m, n, err)
-		m, a, err := decodeAnswer(encodeAnswer(n, workerproto.ReportReply{Refused: list, Later: list}))
+		m, a, err := decodeNumbered[workerproto.ReportReply](kindAnswer, encodeNumbered(kindAnswer, n, workerproto.ReportReply{Refused: list, Later: list}))
 		same(t, a, workerproto.ReportReply{Refused: list, Later: list}, err)
 		same(t, m, n, err)
 	})
 }
 
 func TestRefusalIsAnError(t *testing.T) {
-	_, err := decodeAttached(encodeRefused("no room"))
+	_, err := decodeAttached(encode(kindRefused, new("no room")))
 	if err == nil || errors.Is(err, ErrProtocol) {
 		t.Errorf("a refusal reads as %v", err)
 	}
@@ -190,63 +161,38 @@ func TestRefusalIsAnError(t *testing.T) {
 // again.
 func FuzzDecode(f *testing.F) {
 	spec := queue.DefaultSpec("default", "mod", "main")
-	f.Add(encodeHello(&workerproto.Hello{Worker: "w", Incarnation: 7, Queues: []string{"a"}, Held: []workerproto.HeldAssignment{{Begun: true}}}))
-	f.Add(encodeAttached(workerproto.HelloReply{Session: queue.Fence{Index: 1}, Resumed: true}))
-	f.Add(encodeRefused("why"))
+	f.Add(encodeGreeting(kindHello, workerproto.Hello{Worker: "w", Incarnation: 7, Queues: []string{"a"}, Held: []workerproto.HeldAssignment{{Begun: true}}}))
+	f.Add(encodeGreeting(kindAttached, workerproto.HelloReply{Session: queue.Fence{Index: 1}, Resumed: true}))
+	f.Add(encode(kindRefused, new("why")))
 	f.Add(encodePush(&workerproto.Push{Seq: 1, Assignments: []workerproto.Assignment{{Spec: &spec, Payload: []byte("p"),
-		Origin: workerproto.Origin{Retries: 1}}}, Kills: []workerproto.Kill{{}}}, skills{origin: true}))
-	f.Add(encodeBeat(1, &workerproto.Heartbeat{Seq: 2, Begun: []workerproto.Begun{{At: 3}}}))
-	f.Add(encodeReport(1, &workerproto.Report{Limit: workerproto.Limit{Seq: 1}, HandBacks: []queue.AssignmentRef{{}},
+		Origin: workerproto.Origin{Retries: 1}}}, Kills: []workerproto.Kill{{}}}))
+	f.Add(encodeNumbered(kindBeat, 1, workerproto.Heartbeat{Seq: 2, Begun: []workerproto.Begun{{At: 3}}}))
+	f.Add(encodeNumbered(kindReport, 1, workerproto.Report{Limit: workerproto.Limit{Seq: 1}, HandBacks: []queue.AssignmentRef{{}},
 		Results: []workerproto.Result{{Outcome: queue.Outcome{OK: true}}}}))
-	f.Add(encodeEnd(1, []queue.Fence{{Index: 5}}))
-	f.Add(encodeAnswer(1, workerproto.ReportReply{Refused: []queue.Fence{{Index: 5}}}))
+	f.Add(encodeNumbered(kindEnd, 1, []queue.Fence{{Index: 5}}))
+	f.Add(encodeNumbered(kindAnswer, 1, workerproto.ReportReply{Refused: []queue.Fence{{Index: 5}}}))
+	f.Add(encodeNumbered(kindReport, 1, workerproto.Report{Results: make([]workerproto.Result, 10_000)}))
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(frame)), func() { // a tenant can control a worker
-			_, _, _ = decodeHello(frame)
-			_, _, _ = decodeBeat(frame)
-			_, _, _ = decodeReport(frame)
-			_, _, _ = decodeEnd(frame)
+			_, _ = decodeGreeting[workerproto.Hello](kindHello, frame)
+			_, _, _ = decodeNumbered[workerproto.Heartbeat](kindBeat, frame)
+			_, _, _ = decodeNumbered[workerproto.Report](kindReport, frame)
+			_, _, _ = decodeNumbered[[]queue.Fence](kindEnd, frame)
 		})
-		stable(t, frame, func(frame []byte) (*workerproto.Hello, error) { h, _, err := decodeHello(frame); return h, err }, encodeHello)
-		stable(t, frame, decodeAttached, encodeAttached)
-		stable(t, frame, decodePush, func(p workerproto.Push) []byte { return encodePush(&p, skills{cpuTimeout: true, origin: true}) })
-		type numbered[M any] struct {
-			n uint64
-			m M
-		}
-		stable(t, frame, func(b []byte) (x numbered[workerproto.Heartbeat], err error) {
-			x.n, x.m, err = decodeBeat(b)
-			return x, err
-		},
-			func(x numbered[workerproto.Heartbeat]) []byte { return encodeBeat(x.n, &x.m) })
-		stable(t, frame, func(b []byte) (x numbered[*workerproto.Report], err error) {
-			x.n, x.m, err = decodeReport(b)
-			return x, err
-		},
-			func(x numbered[*workerproto.Report]) []byte { return encodeReport(x.n, x.m) })
-		stable(t, frame, func(b []byte) (x numbered[[]queue.Fence], err error) { x.n, x.m, err = decodeEnd(b); return x, err },
-			func(x numbered[[]queue.Fence]) []byte { return encodeEnd(x.n, x.m) })
-		stable(t, frame, func(b []byte) (x numbered[workerproto.ReportReply], err error) {
-			x.n, x.m, err = decodeAnswer(b)
-			return x, err
-		},
-			func(x numbered[workerproto.ReportReply]) []byte { return encodeAnswer(x.n, x.m) })
+		canonical[greeting[workerproto.Hello]](t, kindHello, frame)
+		canonical[greeting[workerproto.HelloReply]](t, kindAttached, frame)
+		canonical[encodedPush](t, kindPush, frame)
+		canonical[numbered[workerproto.Heartbeat]](t, kindBeat, frame)
+		canonical[numbered[workerproto.Report]](t, kindReport, frame)
+		canonical[numbered[[]queue.Fence]](t, kindEnd, frame)
+		canonical[numbered[workerproto.ReportReply]](t, kindAnswer, frame)
 	})
 }
 
-// stable checks that encoding and decoding again gives the same bytes.
-func stable[M any](t *testing.T, frame []byte, decode func([]byte) (M, error), encode func(M) []byte) {
+// canonical checks that a valid frame is the only encoding of its message.
+func canonical[M any](t *testing.T, k kind, frame []byte) {
 	t.Helper()
-	m, err := decode(frame)
-	if err != nil {
-		return
-	}
-	once := encode(m)
-	again, err := decode(once)
-	if err != nil {
-		t.Fatalf("%x was read, its rewriting %x was not: %v", frame, once, err)
-	}
-	if twice := encode(again); string(once) != string(twice) {
-		t.Fatalf("%x became %x", once, twice)
+	if m, err := decode[M](k, frame); err == nil && !bytes.Equal(encode(k, &m), frame) {
+		t.Fatalf("%x became %x", frame, encode(k, &m))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
 
@@ -22,20 +23,20 @@ func Serve(ctx context.Context, s Stream, leader workerproto.Connector) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 	defer stop()
 	defer func() { _ = s.Close() }()
-	h, can, err := receiveHello(s)
+	h, err := receiveHello(s)
 	if err != nil {
 		return fmt.Errorf("read a worker's hello: %w", err)
 	}
 	c, err := leader.Connect(ctx, h)
 	if err != nil {
-		_ = s.Send(encodeRefused(err.Error())) // if this fails, the worker notices the end of the stream
+		_ = s.Send(encode(kindRefused, new(err.Error()))) // if this fails, the worker notices the end of the stream
 		return fmt.Errorf("register worker %s: %w", h.Worker, err)
 	}
 	defer c.Close()
-	if err := s.Send(encodeAttached(c.HelloReply())); err != nil {
+	if err := s.Send(encodeGreeting(kindAttached, c.HelloReply())); err != nil {
 		return fmt.Errorf("respond to worker %s: %w", h.Worker, err)
 	}
-	v := &server{stream: s, conn: c, can: can, cancel: cancel, turns: make(chan struct{}, reportsAtOnce)}
+	v := &server{stream: s, conn: c, cancel: cancel, turns: make(chan struct{}, reportsAtOnce)}
 	v.work.Go(func() {
 		if err := v.push(ctx); !v.leaving.Load() {
 			v.stop(err)
@@ -46,26 +47,25 @@ func Serve(ctx context.Context, s Stream, leader workerproto.Connector) error {
 	return fmt.Errorf("worker %s: %w", h.Worker, v.why)
 }
 
-func receiveHello(s Stream) (h *workerproto.Hello, can skills, err error) {
+func receiveHello(s Stream) (*workerproto.Hello, error) {
 	if err := s.SetReadDeadline(time.Now().Add(helloWithin)); err != nil {
-		return nil, can, err
+		return nil, err
 	}
 	frame, err := s.Recv()
 	if err != nil {
-		return nil, can, err
+		return nil, err
 	}
-	h, can, err = decodeHello(frame)
+	h, err := decodeGreeting[workerproto.Hello](kindHello, frame)
 	if err != nil {
-		return nil, can, err
+		return nil, err
 	}
-	return h, can, s.SetReadDeadline(time.Time{})
+	return &h, s.SetReadDeadline(time.Time{})
 }
 
 // server serves one stream.
 type server struct {
 	stream Stream
 	conn   workerproto.Conn
-	can    skills // of the worker
 	cancel context.CancelFunc
 	turns  chan struct{}
 	work   sync.WaitGroup
@@ -92,7 +92,7 @@ func (v *server) push(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := v.stream.Send(encodePush(&p, v.can)); err != nil {
+		if err := v.stream.Send(encodePush(&p)); err != nil {
 			return err
 		}
 	}
@@ -116,22 +116,22 @@ func (v *server) take(ctx context.Context, frame []byte) error {
 	}
 	switch kind(frame[0]) {
 	case kindBeat:
-		n, b, err := decodeBeat(frame)
+		n, b, err := decodeNumbered[workerproto.Heartbeat](kindBeat, frame)
 		if err == nil {
 			err = v.conn.Heartbeat(ctx, b)
 		}
 		if err != nil {
 			return err
 		}
-		return v.stream.Send(encodeAnswer(n, workerproto.ReportReply{}))
+		return v.stream.Send(encodeNumbered(kindAnswer, n, workerproto.ReportReply{}))
 	case kindReport:
-		n, r, err := decodeReport(frame)
+		n, r, err := decodeNumbered[workerproto.Report](kindReport, frame)
 		if err != nil {
 			return err
 		}
-		return v.later(ctx, n, func() (workerproto.ReportReply, error) { return v.conn.Report(ctx, r) })
+		return v.later(ctx, n, func() (workerproto.ReportReply, error) { return v.conn.Report(ctx, &r) })
 	case kindEnd:
-		n, begun, err := decodeEnd(frame)
+		n, begun, err := decodeNumbered[[]queue.Fence](kindEnd, frame)
 		if err != nil {
 			return err
 		}
@@ -154,7 +154,7 @@ func (v *server) later(ctx context.Context, n uint64, do func() (workerproto.Rep
 		defer func() { <-v.turns }()
 		a, err := do()
 		if err == nil {
-			err = v.stream.Send(encodeAnswer(n, a))
+			err = v.stream.Send(encodeNumbered(kindAnswer, n, a))
 		}
 		switch {
 		case err != nil:

@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -88,13 +89,9 @@ func (x *Store) Record(name workflow.AssetName, by queue.ID, extra []byte) {
 	a.last = x.lastEvent
 	a.largest = max(a.largest, int64(len(extra)))
 	x.count(name.Namespace, a, 1)
-	w := command.NewWriter(nil)
-	w.Uint(a.count)
-	w.Int(a.last)
-	w.ID(by)
-	w.Bytes(extra)
-	x.entry.Put(counterKey(x.entry.Shard, name), command.Ints(int64(a.count), a.last, a.largest))
-	x.entry.Put(EventKey(x.entry.Shard, name, a.count%KeptEvents), w.Done())
+	event := workflow.AssetEvent{Number: a.count, At: a.last, Task: by, Extra: extra}
+	x.entry.Put(counterKey(name), codec.Encode(&assetRecord{Count: a.count, Last: a.last, Largest: a.largest}))
+	x.entry.Put(EventKey(name, a.count%KeptEvents), codec.Encode(&event))
 	x.entry.Notices.Assets = append(x.entry.Notices.Assets, name)
 }
 
@@ -108,12 +105,12 @@ func (x *Store) Delete(name workflow.AssetName) bool {
 	x.entry.Spend()
 	delete(x.known, name)
 	x.count(name.Namespace, a, -1)
-	x.entry.Delete(counterKey(x.entry.Shard, name))
+	x.entry.Delete(counterKey(name))
 	for n := range min(a.count, KeptEvents) {
-		x.entry.Delete(EventKey(x.entry.Shard, name, Place(a.count-n)))
+		x.entry.Delete(EventKey(name, Place(a.count-n)))
 	}
 	if a.last == x.lastEvent { // keep the time, so that the next event still gets a later one
-		x.entry.Put(counterKey(x.entry.Shard, workflow.AssetName{}), command.Ints(0, a.last, 0))
+		x.entry.Put(counterKey(workflow.AssetName{}), codec.Encode(&assetRecord{Last: a.last}))
 	}
 	return true
 }
@@ -154,14 +151,14 @@ func (r EventReader) Assets(namespace string) []workflow.AssetView {
 }
 
 // counterKey returns the key of an asset's counter.
-func counterKey(shard uint16, n workflow.AssetName) []byte {
-	return keys.ByNames(shard, keys.KindAsset, n.Namespace, n.Name)
+func counterKey(n workflow.AssetName) []byte {
+	return keys.ByNames(keys.KindAsset, n.Namespace, n.Name)
 }
 
 // EventKey returns the key of one of the stored events of an asset.
 // Place computes place from the event's number.
-func EventKey(shard uint16, n workflow.AssetName, place uint64) []byte {
-	return binary.BigEndian.AppendUint64(keys.ByNames(shard, keys.KindAssetEvent, n.Namespace, n.Name), place)
+func EventKey(n workflow.AssetName, place uint64) []byte {
+	return binary.BigEndian.AppendUint64(keys.ByNames(keys.KindAssetEvent, n.Namespace, n.Name), place)
 }
 
 // Place returns the place in which the event with this number is stored.
@@ -169,25 +166,27 @@ func EventKey(shard uint16, n workflow.AssetName, place uint64) []byte {
 // KeptEvents older.
 func Place(number uint64) uint64 { return number % KeptEvents }
 
-// DecodeEvent decodes an event. Extra aliases b.
-func DecodeEvent(b []byte) (workflow.AssetEvent, error) {
-	r := command.NewReader(b)
-	e := workflow.AssetEvent{Number: r.Uint(), At: r.Int(), Task: r.ID(), Extra: r.Bytes()}
-	return e, r.Err("event of an asset")
+// assetRecord is the stored form of an asset.
+type assetRecord struct {
+	Count         uint64
+	Last, Largest int64
 }
 
 // Load restores an asset from its record.
 func (x *Store) Load(key, v []byte) error {
 	names, _, ok := keys.Names(key, 2)
 	if !ok {
-		return fmt.Errorf("%w: asset key", command.ErrDamaged)
+		return fmt.Errorf("%w: asset key", codec.ErrDamaged)
 	}
-	r := command.NewReader(v)
-	a := &asset{count: uint64(r.Int()), last: r.Int(), largest: r.Int()}
+	record, err := codec.Decode[assetRecord](v)
+	if err != nil {
+		return err
+	}
+	a := &asset{count: record.Count, last: record.Last, largest: record.Largest}
 	x.lastEvent = max(x.lastEvent, a.last)
 	if a.count > 0 { // otherwise it was deleted, and is stored only for its time
 		x.known[workflow.AssetName{Namespace: names[0], Name: names[1]}] = a
 		x.count(names[0], a, 1)
 	}
-	return r.Err("asset")
+	return nil
 }

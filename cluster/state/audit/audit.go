@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 // Log is the state of the audit log. Its entries are numbered without gaps. The hash of
@@ -25,7 +26,20 @@ type Log struct {
 }
 
 // day is a day since 1970, with the number of its first entry.
-type day struct{ date, first uint64 }
+type day struct{ Date, First uint64 }
+
+// headRecord is the stored form of a Log.
+type headRecord struct {
+	First, Next uint64
+	Hash        [sha256.Size]byte
+	Days        []day
+}
+
+// entryRecord is the stored form of an entry.
+type entryRecord struct {
+	Hash [sha256.Size]byte
+	Text []byte
+}
 
 const (
 	keptDays  = 90
@@ -40,49 +54,46 @@ func New(e *entry.Entry) Log { return Log{Limit: 100_000, entry: e} }
 // Append adds entries.
 func (x *Log) Append(c *command.AppendAudit) command.Result {
 	today := uint64(x.entry.Now / dayLength)
-	if n := len(x.days); n == 0 || x.days[n-1].date < today {
+	if n := len(x.days); n == 0 || x.days[n-1].Date < today {
 		x.days = append(x.days, day{today, x.next})
 	}
-	x.days = slices.DeleteFunc(x.days, func(d day) bool { return d.date+keptDays < today })
+	x.days = slices.DeleteFunc(x.days, func(d day) bool { return d.Date+keptDays < today })
 	for _, text := range c.Entries {
 		x.hash = sha256.Sum256(slices.Concat(x.hash[:], text))
-		x.entry.Put(Key(x.entry.Shard, x.next), slices.Concat(x.hash[:], text))
+		x.entry.Put(Key(x.next), codec.Encode(&entryRecord{Hash: x.hash, Text: text}))
 		x.next++
 	}
-	for end := min(x.days[0].first, x.first+maxDeleted); x.first < end && x.next-x.first > x.Limit; x.first++ {
-		x.entry.Delete(Key(x.entry.Shard, x.first))
+	for end := min(x.days[0].First, x.first+maxDeleted); x.first < end && x.next-x.first > x.Limit; x.first++ {
+		x.entry.Delete(Key(x.first))
 	}
-	head := binary.BigEndian.AppendUint64(nil, x.first)
-	head = append(binary.BigEndian.AppendUint64(head, x.next), x.hash[:]...)
-	for _, d := range x.days {
-		head = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(head, d.date), d.first)
-	}
-	x.entry.Put(keys.Prefix(x.entry.Shard, keys.KindAuditHead), head)
+	head := codec.Encode(&headRecord{First: x.first, Next: x.next, Hash: x.hash, Days: x.days})
+	x.entry.Put(keys.Prefix(keys.KindAuditHead), head)
 	return command.Result{}
 }
 
 // Load restores the state from its record.
 func (x *Log) Load(_, value []byte) error {
-	if len(value) < 16+len(x.hash) || len(value)%16 != 0 || binary.BigEndian.Uint64(value) > binary.BigEndian.Uint64(value[8:]) {
-		return fmt.Errorf("%w: state of the audit log", command.ErrDamaged)
+	record, err := codec.Decode[headRecord](value)
+	if err != nil {
+		return err
 	}
-	x.first, x.next = binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])
-	copy(x.hash[:], value[16:])
-	for d := range slices.Chunk(value[16+len(x.hash):], 16) {
-		x.days = append(x.days, day{binary.BigEndian.Uint64(d), binary.BigEndian.Uint64(d[8:])})
+	if record.First > record.Next {
+		return fmt.Errorf("%w: state of the audit log", codec.ErrDamaged)
 	}
+	x.first, x.next, x.hash, x.days = record.First, record.Next, record.Hash, record.Days
 	return nil
 }
 
 // Key returns the key of an entry of the audit log.
-func Key(shard uint16, number uint64) []byte {
-	return binary.BigEndian.AppendUint64(keys.Prefix(shard, keys.KindAudit), number)
+func Key(number uint64) []byte {
+	return binary.BigEndian.AppendUint64(keys.Prefix(keys.KindAudit), number)
 }
 
 // Decode decodes an entry of the audit log. The result aliases the record.
 func Decode(key, value []byte) (number uint64, hash, text []byte, err error) {
-	if len(key) != 3+8 || len(value) < sha256.Size {
-		return 0, nil, nil, fmt.Errorf("%w: entry of the audit log", command.ErrDamaged)
+	if len(key) != 1+8 {
+		return 0, nil, nil, fmt.Errorf("%w: entry of the audit log", codec.ErrDamaged)
 	}
-	return binary.BigEndian.Uint64(key[3:]), value[:sha256.Size], value[sha256.Size:], nil
+	record, err := codec.Decode[entryRecord](value)
+	return binary.BigEndian.Uint64(key[1:]), record.Hash[:], record.Text, err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/cluster/state/shrink"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -96,7 +97,7 @@ const Never = int64(1<<63 - 1)
 func (x *Table) Reschedule(h *Retention, due int64) {
 	x.due.Remove(h)
 	x.countExpiring(h, -1)
-	x.entry.Delete(retentionKey(x.entry.Shard, *h))
+	x.entry.Delete(retentionKey(*h))
 	h.due = due
 	x.store(h)
 	x.Unref(h.namespace, h.digests) // store has counted them again
@@ -115,11 +116,14 @@ func (x *Table) store(h *Retention) {
 	x.write(h)
 }
 
+// retentionRecord is the stored form of a Retention.
+type retentionRecord struct {
+	Namespace string
+	Digests   []string
+}
+
 func (x *Table) write(h *Retention) {
-	w := command.NewWriter(nil)
-	w.Strings(h.digests)
-	w.String(h.namespace)
-	x.entry.Put(retentionKey(x.entry.Shard, *h), w.Done())
+	x.entry.Put(retentionKey(*h), codec.Encode(&retentionRecord{Namespace: h.namespace, Digests: h.digests}))
 }
 
 func (x *Table) add(h *Retention) {
@@ -153,7 +157,7 @@ func (x *Table) Release(h *Retention) {
 		delete(x.retained, h.id)
 	}
 	x.Unref(h.namespace, h.digests)
-	x.entry.Delete(retentionKey(x.entry.Shard, *h))
+	x.entry.Delete(retentionKey(*h))
 }
 
 // Ref counts references to blobs. It reports the first reference to a blob as
@@ -177,20 +181,23 @@ func (x *Table) Unref(namespace string, digests []string) {
 	}
 }
 
-func retentionKey(shard uint16, h Retention) []byte {
-	k := binary.BigEndian.AppendUint64(keys.Prefix(shard, keys.KindBlob), uint64(h.due))
+func retentionKey(h Retention) []byte {
+	k := binary.BigEndian.AppendUint64(keys.Prefix(keys.KindBlob), uint64(h.due))
 	return append(k, h.id[:]...)
 }
 
 // LoadRetention restores a retention from its record.
 func (x *Table) LoadRetention(key, value []byte) (*Retention, error) {
-	if len(key) != 3+8+16 {
-		return nil, fmt.Errorf("%w: key of a blob retention", command.ErrDamaged)
+	if len(key) != 1+8+16 {
+		return nil, fmt.Errorf("%w: key of a blob retention", codec.ErrDamaged)
 	}
-	r := command.NewReader(value)
-	h := &Retention{due: int64(binary.BigEndian.Uint64(key[3:])), id: queue.ID(key[11:]), digests: r.Strings(), namespace: r.String()}
+	record, err := codec.Decode[retentionRecord](value)
+	if err != nil {
+		return nil, err
+	}
+	h := &Retention{due: int64(binary.BigEndian.Uint64(key[1:])), id: queue.ID(key[9:]), digests: record.Digests, namespace: record.Namespace}
 	x.add(h)
-	return h, r.Err("blob retention")
+	return h, nil
 }
 
 // BlobReader has the methods that are safe for concurrent use.
@@ -273,8 +280,11 @@ func (x *Table) leaveBlob(use blobUse) {
 		return
 	}
 	x.quotas.Add(use.namespace, quota.Amounts{Bytes: -c.size})
-	x.entry.Delete(blobSizeKey(x.entry.Shard, use))
+	x.entry.Delete(blobSizeKey(use))
 }
+
+// sizeRecord is the stored size of a blob.
+type sizeRecord struct{ Bytes int64 }
 
 // SetSizes stores sizes that the leader has measured. From then on the blobs
 // count towards the quotas of the namespaces that reference them.
@@ -288,7 +298,7 @@ func (x *Table) SetSizes(c *command.SizeBlobs) command.Result {
 		}
 		size := min(max(b.Size, 1), maxBlobSize)
 		x.setBlobSize(use, size)
-		x.entry.Put(blobSizeKey(x.entry.Shard, use), command.Ints(size))
+		x.entry.Put(blobSizeKey(use), codec.Encode(&sizeRecord{Bytes: size}))
 	}
 	return command.Result{}
 }
@@ -299,23 +309,23 @@ func (x *Table) setBlobSize(use blobUse, size int64) {
 	x.quotas.Add(use.namespace, quota.Amounts{Bytes: size})
 }
 
-func blobSizeKey(shard uint16, use blobUse) []byte {
-	return keys.ByNames(shard, keys.KindBlobSize, use.namespace, use.digest)
+func blobSizeKey(use blobUse) []byte {
+	return keys.ByNames(keys.KindBlobSize, use.namespace, use.digest)
 }
 
 // LoadSize restores the size of a blob, after all references.
 func (x *Table) LoadSize(key, value []byte) error {
 	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) > 0 {
-		return fmt.Errorf("%w: key of a blob's size", command.ErrDamaged)
+		return fmt.Errorf("%w: key of a blob's size", codec.ErrDamaged)
 	}
 	use := blobUse{names[0], names[1]}
-	var size int64
-	if err := command.ReadInts(value, &size); err != nil {
+	record, err := codec.Decode[sizeRecord](value)
+	if err != nil {
 		return err
 	}
 	if _, ok := x.unsized[use]; ok { // an unexpected record must not stop the server from starting
-		x.setBlobSize(use, size)
+		x.setBlobSize(use, record.Bytes)
 	}
 	return nil
 }

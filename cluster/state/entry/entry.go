@@ -13,7 +13,6 @@ import (
 // Entry is the log entry that is being applied. Records are written through it, so that they
 // count for the checksum.
 type Entry struct {
-	Shard  uint16
 	Now    int64  // time of the newest entry, in Unix nanoseconds
 	Index  uint64 // in the log
 	Budget int    // transitions that are left
@@ -35,7 +34,7 @@ type Notices struct {
 }
 
 // New creates the Entry of a machine that has not applied any.
-func New(shard uint16, sink keys.Sink) Entry { return Entry{Shard: shard, sink: sink} }
+func New(sink keys.Sink) Entry { return Entry{sink: sink} }
 
 // Begin starts the next entry.
 func (e *Entry) Begin(index uint64, budget int, n *Notices) {
@@ -87,16 +86,16 @@ func (e *Entry) Delete(key []byte) {
 	e.sink.Delete(key)
 }
 
-// Expire works like that of keys.Sink, for the entry's shard.
+// Expire works like that of keys.Sink.
 func (e *Entry) Expire(at int64, id queue.ID, attempts uint32) {
 	e.sum += Mix(IDSum(id), uint64(at)+uint64(attempts))
-	e.sink.Expire(e.Shard, at, id, attempts)
+	e.sink.Expire(at, id, attempts)
 }
 
-// ExpireRun works like that of keys.Sink, for the entry's shard.
+// ExpireRun works like that of keys.Sink.
 func (e *Entry) ExpireRun(at int64, id queue.ID, tasks uint32) {
 	e.sum += Mix(IDSum(id), uint64(at)+uint64(tasks))
-	e.sink.ExpireRun(e.Shard, at, id, tasks)
+	e.sink.ExpireRun(at, id, tasks)
 }
 
 var sumTable = crc32.MakeTable(crc32.Castagnoli)
@@ -135,7 +134,7 @@ type Transition struct {
 	// name, and ID the run it started, if any.
 	Schedule ScheduleEvent
 	// Repeats is set if the transition only repeats those of the items of a map or loop. Webhooks do not receive it.
-	Repeats bool
+	Repeats bool `codec:"-"`
 }
 
 // ScheduleEvent is the result of a schedule's tick.

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/cluster/state/shrink"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -61,7 +62,7 @@ func (x *Keys) First(namespace string, i *command.Idempotency) (id queue.ID, kno
 // Delete forgets a key before its time.
 func (x *Keys) Delete(k [16]byte) {
 	x.forget(k)
-	x.entry.Delete(keys.ByID(x.entry.Shard, keys.KindIdem, k))
+	x.entry.Delete(keys.ByID(keys.KindIdem, k))
 }
 
 // Shrink releases memory.
@@ -169,6 +170,17 @@ func (r KeyReader) Answered(namespace string, i *command.Idempotency) (command.R
 	return r.of.answer(namespace, i, r.of.entry.Now)
 }
 
+// requestRecord is the stored form of a request.
+type requestRecord struct {
+	Namespace string
+	Body      [16]byte
+	First     queue.ID
+	Count     uint32
+	Due       int64
+	Brief     bool
+	IDs       []queue.ID // only if they do not count up from First
+}
+
 // Remember stores a key with the ids that its request has created.
 func (x *Keys) Remember(namespace string, i *command.Idempotency, ids []queue.ID) {
 	if i == nil {
@@ -193,15 +205,8 @@ func (x *Keys) Remember(namespace string, i *command.Idempotency, ids []queue.ID
 	x.add(k, e, rest)
 	list := x.list(&e)
 	*list = heap.InsertSorted(*list, dueKey{e.due, k}, compareDue)
-	w := command.NewWriter(nil)
-	w.Bytes(e.body[:])
-	w.ID(e.first)
-	w.Uint(uint64(e.count))
-	w.Int(e.due)
-	w.Bool(e.brief)
-	w.IDs(rest)
-	w.String(namespace)
-	x.entry.Put(keys.ByID(x.entry.Shard, keys.KindIdem, k), w.Done())
+	record := requestRecord{Namespace: namespace, Body: e.body, First: e.first, Count: e.count, Due: e.due, Brief: e.brief, IDs: rest}
+	x.entry.Put(keys.ByID(keys.KindIdem, k), codec.Encode(&record))
 }
 
 func (x *Keys) add(k [16]byte, e request, rest []queue.ID) {
@@ -237,19 +242,18 @@ func (x *Keys) forget(k [16]byte) {
 
 // Load restores a key from its record.
 func (x *Keys) Load(key, b []byte) error {
-	r := command.NewReader(b)
-	var e request
-	copy(e.body[:], r.Bytes())
-	e.first, e.count, e.due = r.ID(), r.Uint32(), r.Int()
-	e.brief = r.Bool()
-	rest := r.IDs()
-	e.owner = x.owners.number(r.String())
+	record, err := codec.Decode[requestRecord](b)
+	if err != nil {
+		return err
+	}
+	e := request{body: record.Body, first: record.First, count: record.Count, due: record.Due, brief: record.Brief}
+	e.owner = x.owners.number(record.Namespace)
 	var k [16]byte
-	copy(k[:], key[3:])
-	x.add(k, e, rest)
+	copy(k[:], key[1:])
+	x.add(k, e, record.IDs)
 	list := x.list(&e)
 	*list = append(*list, dueKey{e.due, k}) // sorted after all records are loaded
-	return r.Err("idempotency record")
+	return nil
 }
 
 // Sweep forgets, within the budget, keys that have expired. They set no timer:

@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Kinds of records. A key consists of the shard, the letter of its kind, and the rest.
+// Kinds of records. A key consists of the letter of its kind and the rest.
 const (
 	KindMachine        = 'm' // time, version, counters
 	KindLive           = 's' // unfinished task by id
@@ -68,34 +68,31 @@ const (
 )
 
 // Prefix returns the common prefix of all keys of one kind.
-func Prefix(shard uint16, kind byte) []byte {
-	return append(binary.BigEndian.AppendUint16(nil, shard), kind)
-}
+func Prefix(kind byte) []byte { return []byte{kind} }
 
 // ByID returns the key of a record that belongs to a task or a run.
-func ByID(shard uint16, kind byte, id queue.ID) []byte {
-	k := make([]byte, 0, 19)
-	k = binary.BigEndian.AppendUint16(k, shard)
+func ByID(kind byte, id queue.ID) []byte {
+	k := make([]byte, 0, 1+len(id))
 	k = append(k, kind)
 	return append(k, id[:]...)
 }
 
 // Live returns the key of an unfinished task.
-func Live(shard uint16, id queue.ID) []byte { return ByID(shard, KindLive, id) }
+func Live(id queue.ID) []byte { return ByID(KindLive, id) }
 
 // Finished returns the key of an ended task.
-func Finished(shard uint16, id queue.ID) []byte { return ByID(shard, KindFinished, id) }
+func Finished(id queue.ID) []byte { return ByID(KindFinished, id) }
 
 // Input returns the key of a task's arguments.
-func Input(shard uint16, id queue.ID) []byte { return ByID(shard, KindInput, id) }
+func Input(id queue.ID) []byte { return ByID(KindInput, id) }
 
 // Result returns the key of a task's result.
-func Result(shard uint16, id queue.ID) []byte { return ByID(shard, KindResult, id) }
+func Result(id queue.ID) []byte { return ByID(KindResult, id) }
 
 // Attempt returns the key of a task's nth attempt, or the prefix of all
 // attempts if n is 0.
-func Attempt(shard uint16, id queue.ID, n uint32) []byte {
-	k := ByID(shard, KindAttempt, id)
+func Attempt(id queue.ID, n uint32) []byte {
+	k := ByID(KindAttempt, id)
 	if n == 0 {
 		return k
 	}
@@ -105,77 +102,77 @@ func Attempt(shard uint16, id queue.ID, n uint32) []byte {
 // OfTask returns every key that an ended task with this number of attempts
 // can have. The expiry sweep deletes them. The id can also be that of an alias, or
 // stand for a failure record.
-func OfTask(shard uint16, id queue.ID, attempts uint32) [][]byte {
+func OfTask(id queue.ID, attempts uint32) [][]byte {
 	if id.IsAlias() {
-		return [][]byte{ByID(shard, KindAlias, id)}
+		return [][]byte{ByID(KindAlias, id)}
 	}
 	if failed, ok := failureOf(id); ok {
-		return [][]byte{Failure(shard, failed), Retried(shard, failed), Dismissed(shard, failed)}
+		return [][]byte{Failure(failed), Retried(failed), Dismissed(failed)}
 	}
-	keys := [][]byte{Finished(shard, id), Input(shard, id), Result(shard, id), ByID(shard, KindFailedRecord, id)}
+	keys := [][]byte{Finished(id), Input(id), Result(id), ByID(KindFailedRecord, id)}
 	for n := uint32(1); n <= attempts; n++ {
-		keys = append(keys, Attempt(shard, id, n))
+		keys = append(keys, Attempt(id, n))
 	}
 	return keys
 }
 
 // LiveRun returns the key of an unfinished run.
-func LiveRun(shard uint16, id queue.ID) []byte { return ByID(shard, KindRun, id) }
+func LiveRun(id queue.ID) []byte { return ByID(KindRun, id) }
 
 // EndedRun returns the key of an ended run.
-func EndedRun(shard uint16, id queue.ID) []byte { return ByID(shard, KindEnded, id) }
+func EndedRun(id queue.ID) []byte { return ByID(KindEnded, id) }
 
 // ItemsOf returns the common prefix of the keys that name the runs of the maps and loops of an ended workflow run. Their ids follow.
-func ItemsOf(shard uint16, id queue.ID) []byte { return ByID(shard, KindItemsOf, id) }
+func ItemsOf(id queue.ID) []byte { return ByID(KindItemsOf, id) }
 
 // Graph returns the key of one part of a run's graph.
-func Graph(shard uint16, id queue.ID, part uint32) []byte {
-	return binary.BigEndian.AppendUint32(ByID(shard, KindGraph, id), part)
+func Graph(id queue.ID, part uint32) []byte {
+	return binary.BigEndian.AppendUint32(ByID(KindGraph, id), part)
 }
 
 // GraphPrefix returns the common prefix of the parts of a run's graph. The
 // parts follow in order.
-func GraphPrefix(shard uint16, id queue.ID) []byte { return ByID(shard, KindGraph, id) }
+func GraphPrefix(id queue.ID) []byte { return ByID(KindGraph, id) }
 
 // Node returns the key of an ended join or map.
-func Node(shard uint16, id queue.ID, node uint32) []byte {
-	return binary.BigEndian.AppendUint32(ByID(shard, KindNode, id), node)
+func Node(id queue.ID, node uint32) []byte {
+	return binary.BigEndian.AppendUint32(ByID(KindNode, id), node)
 }
 
 // Resume returns the key of the state that a deferred task has saved for its
 // next attempt.
-func Resume(shard uint16, id queue.ID) []byte { return ByID(shard, KindResume, id) }
+func Resume(id queue.ID) []byte { return ByID(KindResume, id) }
 
 // DecisionState returns the key of the decision state of a workflow node, by
 // its task id. With a run's id it is the key of the note that users have
 // attached to the run.
-func DecisionState(shard uint16, id queue.ID) []byte { return ByID(shard, KindDecisionState, id) }
+func DecisionState(id queue.ID) []byte { return ByID(KindDecisionState, id) }
 
 // TaskCheckpoint returns the key of a task checkpoint.
-func TaskCheckpoint(shard uint16, id queue.ID) []byte { return ByID(shard, KindTaskCheckpoint, id) }
+func TaskCheckpoint(id queue.ID) []byte { return ByID(KindTaskCheckpoint, id) }
 
 // Signal returns the key of a signal in the inbox of a task.
-func Signal(shard uint16, id queue.ID, n uint64) []byte {
-	return binary.BigEndian.AppendUint64(ByID(shard, KindSignal, id), n)
+func Signal(id queue.ID, n uint64) []byte {
+	return binary.BigEndian.AppendUint64(ByID(KindSignal, id), n)
 }
 
 // OfRun returns the key prefixes of all records of an ended run and its
 // tasks, for the expiry sweep. Task ids share the first 12 bytes of the run's
 // id.
-func OfRun(shard uint16, id queue.ID) (prefixes [][]byte) {
+func OfRun(id queue.ID) (prefixes [][]byte) {
 	for _, kind := range []byte{KindEnded, KindGraph, KindNode, KindItemsOf} {
-		prefixes = append(prefixes, ByID(shard, kind, id))
+		prefixes = append(prefixes, ByID(kind, id))
 	}
 	for _, kind := range []byte{KindFinished, KindInput, KindResult, KindAttempt, KindDecisionState, KindFailure, KindFailedRecord} {
-		prefixes = append(prefixes, ByID(shard, kind, id)[:3+12])
+		prefixes = append(prefixes, ByID(kind, id)[:1+12])
 	}
 	return prefixes
 }
 
 // ByNames builds a key from names. Each name is preceded by its length, so
 // that different lists of names never give the same key.
-func ByNames(shard uint16, kind byte, names ...string) []byte {
-	k := Prefix(shard, kind)
+func ByNames(kind byte, names ...string) []byte {
+	k := Prefix(kind)
 	for _, n := range names {
 		k = binary.BigEndian.AppendUint16(k, uint16(len(n)))
 		k = append(k, n...)
@@ -185,10 +182,10 @@ func ByNames(shard uint16, kind byte, names ...string) []byte {
 
 // Names splits a key from ByNames into n names and the rest.
 func Names(key []byte, n int) (names []string, rest []byte, ok bool) {
-	if len(key) < 3 {
+	if len(key) == 0 {
 		return nil, nil, false
 	}
-	rest = key[3:]
+	rest = key[1:]
 	for range n {
 		if len(rest) < 2 {
 			return nil, nil, false
@@ -204,51 +201,51 @@ func Names(key []byte, n int) (names []string, rest []byte, ok bool) {
 }
 
 // Document returns the key of a version of a document.
-func Document(shard uint16, d *command.Document) []byte {
-	return binary.BigEndian.AppendUint32(ByNames(shard, KindDocument, d.Kind, d.Namespace, d.Name), d.Version)
+func Document(d *command.Document) []byte {
+	return binary.BigEndian.AppendUint32(ByNames(KindDocument, d.Kind, d.Namespace, d.Name), d.Version)
 }
 
 // LastVersion returns the key of a document's last version number. The next
 // version must exceed it, even if all versions were deleted.
-func LastVersion(shard uint16, k catalog.Key) []byte {
-	return binary.BigEndian.AppendUint32(ByNames(shard, KindDocument, k.Kind, k.Namespace, k.Name), 0)
+func LastVersion(k catalog.Key) []byte {
+	return binary.BigEndian.AppendUint32(ByNames(KindDocument, k.Kind, k.Namespace, k.Name), 0)
 }
 
 // Session returns the key of a worker session.
-func Session(shard uint16, id queue.Fence) []byte {
-	k := binary.BigEndian.AppendUint64(Prefix(shard, KindSession), id.Index)
+func Session(id queue.Fence) []byte {
+	k := binary.BigEndian.AppendUint64(Prefix(KindSession), id.Index)
 	return binary.BigEndian.AppendUint32(k, id.Ord)
 }
 
 // Queue returns the key of a queue's record.
-func Queue(shard uint16, namespace, queue string) []byte {
-	return ByNames(shard, KindQueue, namespace, queue)
+func Queue(namespace, queue string) []byte {
+	return ByNames(KindQueue, namespace, queue)
 }
 
 // Flow returns the key of a fairness key.
-func Flow(shard uint16, f *match.Flow) []byte {
-	return ByNames(shard, KindFlow, f.ReadyQueue.Namespace.Name, f.ReadyQueue.Name, f.Key)
+func Flow(f *match.Flow) []byte {
+	return ByNames(KindFlow, f.ReadyQueue.Namespace.Name, f.ReadyQueue.Name, f.Key)
 }
 
 // Schedule returns the key of a schedule's state.
-func Schedule(shard uint16, n workflow.ScheduleName) []byte {
-	return ByNames(shard, KindSchedule, n.Namespace, n.Name)
+func Schedule(n workflow.ScheduleName) []byte {
+	return ByNames(KindSchedule, n.Namespace, n.Name)
 }
 
 // Limiter returns the key of a limiter.
-func Limiter(shard uint16, n limit.Name) []byte {
-	return append(ByNames(shard, KindLimiter, n.Namespace, n.Name), byte(n.Kind))
+func Limiter(n limit.Name) []byte {
+	return append(ByNames(KindLimiter, n.Namespace, n.Name), byte(n.Kind))
 }
 
 // Failure returns the key of a failure's record.
-func Failure(shard uint16, id queue.ID) []byte { return ByID(shard, KindFailure, id) }
+func Failure(id queue.ID) []byte { return ByID(KindFailure, id) }
 
 // Retried returns the key of the record with the id of the task that ran a failed one
 // again. It follows that of the failure.
-func Retried(shard uint16, id queue.ID) []byte { return append(Failure(shard, id), 1) }
+func Retried(id queue.ID) []byte { return append(Failure(id), 1) }
 
 // Dismissed returns the key of the empty record that marks a failure as dismissed. It follows that of the retry.
-func Dismissed(shard uint16, id queue.ID) []byte { return append(Failure(shard, id), 2) }
+func Dismissed(id queue.ID) []byte { return append(Failure(id), 2) }
 
 // failureVersion is the UUID version of the ids that stand for failure records in lists of
 // expiring tasks.
@@ -275,23 +272,23 @@ func failureOf(mark queue.ID) (queue.ID, bool) {
 type Sink interface {
 	Put(key, value []byte)
 	Delete(key []byte)
-	// Expire allows the sink to delete every key in OfTask(shard, id,
+	// Expire allows the sink to delete every key in OfTask(id,
 	// attempts) once the machine's time has reached at. Readers ignore the keys
 	// from then on.
-	Expire(shard uint16, at int64, id queue.ID, attempts uint32)
+	Expire(at int64, id queue.ID, attempts uint32)
 	// ExpireRun does the same for a run: every key that starts with one of
-	// OfRun(shard, id) may be deleted.
-	ExpireRun(shard uint16, at int64, id queue.ID, tasks uint32)
+	// OfRun(id) may be deleted.
+	ExpireRun(at int64, id queue.ID, tasks uint32)
 }
 
 // CheckRecord returns an error if a record exceeds the limits of a sink. The store accepts
 // larger values, so that none can stop a server. The sinks of tests refuse them.
 func CheckRecord(key, value []byte) error {
 	switch {
-	case len(key) < 3 || len(key) > queue.MaxKey:
+	case len(key) == 0 || len(key) > queue.MaxKey:
 		return fmt.Errorf("a key of %d bytes", len(key))
 	case len(value) > queue.MaxRecord:
-		return fmt.Errorf("a value of %d bytes under kind %q", len(value), key[2])
+		return fmt.Errorf("a value of %d bytes under kind %q", len(value), key[0])
 	}
 	return nil
 }

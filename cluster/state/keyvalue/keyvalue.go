@@ -13,6 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -81,7 +82,7 @@ func (x *Store) Plan(namespace, task string, changes []queue.StateChange) (Trans
 		if why := c.Oversized(); why.Code != "" {
 			return nil, command.RefuseFor(command.CodeTooLarge, why)
 		}
-		stored := string(Key(x.entry.Shard, namespace, of, c.Key))
+		stored := string(Key(namespace, of, c.Key))
 		n, planned := at[stored]
 		if !planned {
 			n = len(plan)
@@ -212,13 +213,11 @@ func (x *Store) write(p *plannedKey, version uint64) {
 		x.add(&k)
 		v := Value{Version: k.version, Expires: k.expires, Changed: x.entry.Now, Size: k.size}
 		if large = k.size > InlineValue; large {
-			w := command.NewWriter(make([]byte, 0, len(p.value)+10))
-			w.Uint(k.version)
-			x.entry.Put(LargeKey(record), append(w.Done(), p.value...))
+			x.entry.Put(LargeKey(record), codec.Encode(&largeRecord{Version: k.version, Value: p.value}))
 		} else {
 			v.Value = p.value
 		}
-		x.entry.Put(record, v.record())
+		x.entry.Put(record, codec.Encode(&v))
 	} else if old != nil {
 		x.entry.Delete(record)
 	}
@@ -262,9 +261,9 @@ func (x *Store) Sweep() {
 func (x *Store) Load(key, record []byte) error {
 	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) == 0 {
-		return fmt.Errorf("%w: state key", command.ErrDamaged)
+		return fmt.Errorf("%w: state key", codec.ErrDamaged)
 	}
-	v, err := DecodeValue(record)
+	v, err := codec.Decode[Value](record)
 	if err != nil {
 		return err
 	}
@@ -284,21 +283,10 @@ type Value struct {
 	Value   []byte // JSON; nil if it has a record of its own
 }
 
-func (v *Value) record() []byte {
-	w := command.NewWriter(make([]byte, 0, 40+len(v.Value)))
-	w.Uint(v.Version)
-	w.Int(v.Expires)
-	w.Int(v.Changed)
-	w.Uint(uint64(v.Size))
-	w.Bytes(v.Value)
-	return w.Done()
-}
-
-// DecodeValue decodes a record. The value aliases b.
-func DecodeValue(b []byte) (Value, error) {
-	r := command.NewReader(b)
-	v := Value{Version: r.Uint(), Expires: r.Int(), Changed: r.Int(), Size: r.Uint32(), Value: r.Bytes()}
-	return v, r.Err("state value")
+// largeRecord stores a value that is larger than InlineValue.
+type largeRecord struct {
+	Version uint64
+	Value   []byte
 }
 
 // Name splits the key of a record into the task name and the key.
@@ -313,26 +301,25 @@ func Name(stored []byte) (task, key string, ok bool) {
 // LargeValue decodes the record of a value that has one of its own. It returns false
 // if the value belongs to another version.
 func LargeValue(b []byte, version uint64) (value []byte, ok bool) {
-	r := command.NewReader(b)
-	ok = r.Uint() == version
-	return r.Rest(), ok
+	record, err := codec.Decode[largeRecord](b)
+	return record.Value, err == nil && record.Version == version
 }
 
 // Key returns the key of the record of a key in the key-value state. task is empty
 // for a key that the tasks of the namespace share. With an empty key it returns the common
 // prefix of all keys.
-func Key(shard uint16, namespace, task, key string) []byte {
-	return append(keys.ByNames(shard, keys.KindStateKey, namespace, task), key...)
+func Key(namespace, task, key string) []byte {
+	return append(keys.ByNames(keys.KindStateKey, namespace, task), key...)
 }
 
 // Prefix returns the common prefix of all keys of a namespace's key-value state.
-func Prefix(shard uint16, namespace string) []byte {
-	return keys.ByNames(shard, keys.KindStateKey, namespace)
+func Prefix(namespace string) []byte {
+	return keys.ByNames(keys.KindStateKey, namespace)
 }
 
 // LargeKey returns the key of a value's own record.
 func LargeKey(stored []byte) []byte {
 	k := slices.Clone(stored)
-	k[2] = keys.KindStateValue
+	k[0] = keys.KindStateValue
 	return k
 }

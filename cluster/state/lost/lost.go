@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -41,6 +41,13 @@ const (
 	maxLost = 100
 )
 
+// workerRecord is the stored form of a worker.
+type workerRecord struct {
+	Queues, Namespaces, Labels []string
+	Running                    uint32
+	Opened, Lost               int64
+}
+
 // Add remembers the worker of a session that ends.
 func (x *Workers) Add(s *queue.WorkerView) {
 	if _, known := x.known[s.Worker]; !known && len(x.known) >= maxLost {
@@ -48,21 +55,15 @@ func (x *Workers) Add(s *queue.WorkerView) {
 	}
 	l := &worker{worker: s.Worker, queues: s.Queues, namespaces: s.Namespaces, labels: s.Labels, running: s.RequestedSlots, opened: s.OpenedAt, lost: x.entry.Now}
 	x.known[s.Worker] = l
-	w := command.NewWriter(nil)
-	for _, list := range [...][]string{l.queues, l.namespaces, l.labels} {
-		w.Strings(list)
-	}
-	w.Uint(uint64(l.running))
-	w.Int(l.opened)
-	w.Int(l.lost)
-	x.entry.Put(keys.ByNames(x.entry.Shard, keys.KindLostWorker, l.worker), w.Done())
+	record := workerRecord{Queues: l.queues, Namespaces: l.namespaces, Labels: l.labels, Running: l.running, Opened: l.opened, Lost: l.lost}
+	x.entry.Put(keys.ByNames(keys.KindLostWorker, l.worker), codec.Encode(&record))
 }
 
 // Forget removes a worker, if it is in the list.
 func (x *Workers) Forget(worker string) {
 	if x.known[worker] != nil {
 		delete(x.known, worker)
-		x.entry.Delete(keys.ByNames(x.entry.Shard, keys.KindLostWorker, worker))
+		x.entry.Delete(keys.ByNames(keys.KindLostWorker, worker))
 	}
 }
 
@@ -70,12 +71,17 @@ func (x *Workers) Forget(worker string) {
 func (x *Workers) Load(key, v []byte) error {
 	names, _, ok := keys.Names(key, 1)
 	if !ok {
-		return fmt.Errorf("%w: key of a lost worker", command.ErrDamaged)
+		return fmt.Errorf("%w: key of a lost worker", codec.ErrDamaged)
 	}
-	r := command.NewReader(v)
-	l := &worker{worker: names[0], queues: r.Strings(), namespaces: r.Strings(), labels: r.Strings(), running: r.Uint32(), opened: r.Int(), lost: r.Int()}
-	x.known[l.worker] = l
-	return r.Err("lost worker")
+	record, err := codec.Decode[workerRecord](v)
+	if err != nil {
+		return err
+	}
+	x.known[names[0]] = &worker{
+		worker: names[0], queues: record.Queues, namespaces: record.Namespaces, labels: record.Labels,
+		running: record.Running, opened: record.Opened, lost: record.Lost,
+	}
+	return nil
 }
 
 // inOrder returns the lost workers, the first lost one first.

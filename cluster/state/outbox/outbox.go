@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
-	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/internal/codec"
 )
 
 const (
@@ -61,7 +61,7 @@ func (x *Outboxes) WriteChanges() {
 		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
 	}
 	for _, h := range slices.SortedFunc(maps.Keys(x.dirty), byName) {
-		x.entry.Put(hookKey(x.entry.Shard, h.namespace, h.name), h.record())
+		x.entry.Put(hookKey(h.namespace, h.name), h.record())
 	}
 	clear(x.dirty)
 }
@@ -175,7 +175,7 @@ func (x *Outboxes) hookChanged(h *Hook) {
 func (x *Outboxes) Delete(namespace, name string) {
 	h := x.find(namespace, name)
 	for n := range min(h.logged, hookLog) {
-		x.entry.Delete(logKey(x.entry.Shard, namespace, name, n))
+		x.entry.Delete(logKey(namespace, name, n))
 	}
 	if h.low == h.trash {
 		h.low = h.first
@@ -194,7 +194,7 @@ func (x *Outboxes) Delete(namespace, name string) {
 func (h *Hook) Step() bool {
 	x := h.outboxes
 	for h.low < h.trash && x.entry.Budget > 0 {
-		x.entry.Delete(EventKey(x.entry.Shard, h.namespace, h.name, h.low))
+		x.entry.Delete(EventKey(h.namespace, h.name, h.low))
 		h.low++
 		x.entry.Spend()
 	}
@@ -211,7 +211,7 @@ func (h *Hook) Step() bool {
 
 func (x *Outboxes) forgetHook(h *Hook) {
 	delete(x.dirty, h)
-	x.entry.Delete(hookKey(x.entry.Shard, h.namespace, h.name))
+	x.entry.Delete(hookKey(h.namespace, h.name))
 	at, _ := x.hookAt(h.namespace, h.name)
 	if x.hooks[h.namespace] = slices.Delete(x.hooks[h.namespace], at, at+1); len(x.hooks[h.namespace]) == 0 {
 		delete(x.hooks, h.namespace)
@@ -236,10 +236,10 @@ func (x *Outboxes) Enqueue(transitions []entry.Transition) {
 
 // post adds an event to an outbox.
 func (x *Outboxes) post(h *Hook, o *Event) {
-	x.entry.Put(EventKey(x.entry.Shard, h.namespace, h.name, h.next), o.append(nil))
+	x.entry.Put(EventKey(h.namespace, h.name, h.next), codec.Encode(o))
 	h.next++
 	if h.pending() > x.Limit {
-		x.entry.Delete(EventKey(x.entry.Shard, h.namespace, h.name, h.first))
+		x.entry.Delete(EventKey(h.namespace, h.name, h.first))
 		h.dropped++
 		h.markDone(h.first)
 	}
@@ -294,7 +294,7 @@ func (x *Outboxes) attempted(h *Hook, a *command.DeliveryAttempt) {
 	}
 	x.entry.Spend()
 	if a.End != command.DeliveryFiltered {
-		x.entry.Put(logKey(x.entry.Shard, h.namespace, h.name, h.logged%hookLog), a.Append(nil))
+		x.entry.Put(logKey(h.namespace, h.name, h.logged%hookLog), codec.Encode(a))
 		h.logged++
 	}
 	switch a.End {
@@ -310,7 +310,7 @@ func (x *Outboxes) attempted(h *Hook, a *command.DeliveryAttempt) {
 		h.slots[at].Tries = a.Attempt
 		return
 	}
-	x.entry.Delete(EventKey(x.entry.Shard, h.namespace, h.name, a.Seq))
+	x.entry.Delete(EventKey(h.namespace, h.name, a.Seq))
 	h.markDone(a.Seq)
 }
 
@@ -328,25 +328,25 @@ func (x *Outboxes) Ping(c *command.PingWebhook) command.Result {
 	return command.Result{}
 }
 
-func hookKey(shard uint16, namespace, name string) []byte {
-	return keys.ByNames(shard, keys.KindHook, namespace, name)
+func hookKey(namespace, name string) []byte {
+	return keys.ByNames(keys.KindHook, namespace, name)
 }
 
 // EventKey returns the key of a pending event of a webhook.
-func EventKey(shard uint16, namespace, name string, seq uint64) []byte {
-	return binary.BigEndian.AppendUint64(keys.ByNames(shard, keys.KindOutbox, namespace, name), seq)
+func EventKey(namespace, name string, seq uint64) []byte {
+	return binary.BigEndian.AppendUint64(keys.ByNames(keys.KindOutbox, namespace, name), seq)
 }
 
 // LogKeys returns the keys of the deliveries that are stored for a webhook.
-func LogKeys(shard uint16, namespace, name string) (keys [][]byte) {
+func LogKeys(namespace, name string) (keys [][]byte) {
 	for n := range uint64(hookLog) {
-		keys = append(keys, logKey(shard, namespace, name, n))
+		keys = append(keys, logKey(namespace, name, n))
 	}
 	return keys
 }
 
-func logKey(shard uint16, namespace, name string, n uint64) []byte {
-	return append(keys.ByNames(shard, keys.KindHookLog, namespace, name), byte(n))
+func logKey(namespace, name string, n uint64) []byte {
+	return append(keys.ByNames(keys.KindHookLog, namespace, name), byte(n))
 }
 
 // Event is an event in the outbox of a webhook.
@@ -370,36 +370,6 @@ func (o *Event) Type() string {
 		return TypePing
 	}
 	return o.Transition.Type()
-}
-
-func (o *Event) append(dst []byte) []byte {
-	w := command.NewWriter(dst)
-	w.Uint(o.Index)
-	w.Uint(uint64(o.N))
-	w.Int(o.Time)
-	w.ID(o.ID)
-	w.String(o.Namespace)
-	w.String(o.Queue)
-	w.String(o.Task)
-	w.Byte(byte(o.To))
-	w.Uint(uint64(o.Attempt))
-	w.String(o.Error)
-	w.Byte(byte(o.Schedule))
-	w.Bool(o.InRun)
-	w.Bool(o.Run)
-	w.Bool(o.Ping)
-	w.String(o.Subject)
-	return w.Done()
-}
-
-// DecodeEvent decodes an event of an outbox.
-func DecodeEvent(b []byte) (Event, error) {
-	r := command.NewReader(b)
-	o := Event{Index: r.Uint(), N: r.Uint32(), Time: r.Int()}
-	o.ID, o.Namespace, o.Queue, o.Task = r.ID(), r.String(), r.String(), r.String()
-	o.To, o.Attempt, o.Error, o.Schedule = queue.State(r.Byte()), r.Uint32(), r.String(), entry.ScheduleEvent(r.Byte())
-	o.InRun, o.Run, o.Ping, o.Subject = r.Bool(), r.Bool(), r.Bool(), r.String()
-	return o, r.Err("event of an outbox")
 }
 
 // HookReader has the methods that are safe for concurrent use.
@@ -445,43 +415,42 @@ func (h *Hook) view() command.Outbox {
 	}
 }
 
-func (h *Hook) record() []byte {
-	w := command.NewWriter(nil)
-	for _, n := range h.numbers() {
-		w.Uint(*n)
-	}
-	w.String(h.disabled)
-	w.Uint(uint64(len(h.slots)))
-	for _, s := range h.slots {
-		w.Uint(s.Seq)
-		w.Uint(uint64(s.Tries))
-		w.Bool(s.Done)
-	}
-	return w.Done()
+// hookRecord is the stored form of a Hook.
+type hookRecord struct {
+	First, Next                         uint64
+	Slots                               []command.OutboxSlot
+	Delivered, GivenUp, Dropped, Logged uint64
+	Disabled                            string
+	Low, Trash, Order                   uint64
 }
 
-// numbers returns the numeric fields of the record, in the order in which they
-// are stored.
-func (h *Hook) numbers() []*uint64 {
-	return []*uint64{&h.first, &h.next, &h.delivered, &h.givenUp, &h.dropped, &h.logged, &h.low, &h.trash, &h.order}
+func (h *Hook) record() []byte {
+	return codec.Encode(&hookRecord{
+		First: h.first, Next: h.next, Slots: h.slots,
+		Delivered: h.delivered, GivenUp: h.givenUp, Dropped: h.dropped, Logged: h.logged,
+		Disabled: h.disabled, Low: h.low, Trash: h.trash, Order: h.order,
+	})
 }
 
 // Load restores a webhook from its record. The catalog has its document.
 func (x *Outboxes) Load(documents *catalog.Catalog, key, v []byte) error {
 	names, _, ok := keys.Names(key, 2)
 	if !ok {
-		return fmt.Errorf("%w: webhook key", command.ErrDamaged)
+		return fmt.Errorf("%w: webhook key", codec.ErrDamaged)
 	}
-	h := &Hook{outboxes: x, namespace: names[0], name: names[1]}
+	record, err := codec.Decode[hookRecord](v)
+	if err != nil {
+		return err
+	}
+	h := &Hook{
+		outboxes: x, namespace: names[0], name: names[1],
+		first: record.First, next: record.Next, slots: record.Slots,
+		delivered: record.Delivered, givenUp: record.GivenUp, dropped: record.Dropped, logged: record.Logged,
+		disabled: record.Disabled, low: record.Low, trash: record.Trash, order: record.Order,
+	}
 	h.doc = documents.Get(catalog.Key{Kind: command.KindWebhook, Namespace: h.namespace, Name: h.name}).Newest()
-	r := command.NewReader(v)
-	for _, n := range h.numbers() {
-		*n = r.Uint()
-	}
-	h.disabled = r.String()
-	for range r.Count(3) {
-		s := command.OutboxSlot{Seq: r.Uint(), Tries: r.Uint32(), Done: r.Bool()}
-		if h.slots = append(h.slots, s); s.Done {
+	for _, s := range h.slots {
+		if s.Done {
 			h.done++
 		}
 	}
@@ -489,5 +458,5 @@ func (x *Outboxes) Load(documents *catalog.Catalog, key, v []byte) error {
 		x.addJob(h)
 	}
 	x.addHook(h)
-	return r.Err("webhook")
+	return nil
 }

@@ -57,33 +57,33 @@ func (x *Periods) Counts(s *Series) *history.Counts {
 
 // MinuteKey returns the key of the record for the minute that contains a time. The
 // record can also be that of an earlier minute: see history.Table.Start.
-func MinuteKey(shard uint16, at int64) []byte {
-	return periodKey(shard, 'm', at/Minute%Minutes)
+func MinuteKey(at int64) []byte {
+	return periodKey('m', at/Minute%Minutes)
 }
 
 // HourKey does the same for an hour.
-func HourKey(shard uint16, at int64) []byte {
-	return periodKey(shard, 'h', at/Hour%Hours)
+func HourKey(at int64) []byte {
+	return periodKey('h', at/Hour%Hours)
 }
 
-func periodKey(shard uint16, period byte, slot int64) []byte {
-	return binary.BigEndian.AppendUint16(append(keys.Prefix(shard, keys.KindHistory), period), uint16(slot))
+func periodKey(period byte, slot int64) []byte {
+	return binary.BigEndian.AppendUint16(append(keys.Prefix(keys.KindHistory), period), uint16(slot))
 }
 
-func currentKey(shard uint16, period byte) []byte {
-	return append(keys.Prefix(shard, keys.KindCurrentHistory), period)
+func currentKey(period byte) []byte {
+	return append(keys.Prefix(keys.KindCurrentHistory), period)
 }
 
 // startMinute stores the finished minute, and with it a finished hour.
 func (x *Periods) startMinute(start int64) {
 	if x.minute.Len() > 0 {
 		x.entry.Charge(x.minute.Len())
-		x.entry.Put(MinuteKey(x.entry.Shard, x.minute.Start), x.minute.Append(nil))
+		x.entry.Put(MinuteKey(x.minute.Start), x.minute.Append(nil))
 		x.hour.Merge(x.minute)
 	}
 	if hour := start - start%Hour; hour != x.hour.Start {
 		if x.hour.Len() > 0 {
-			x.entry.Put(HourKey(x.entry.Shard, x.hour.Start), x.hour.Append(nil))
+			x.entry.Put(HourKey(x.hour.Start), x.hour.Append(nil))
 		}
 		x.hour = history.NewTable(hour)
 	}
@@ -94,10 +94,10 @@ func (x *Periods) startMinute(start int64) {
 // WriteChanges writes the current periods.
 func (x *Periods) WriteChanges() {
 	if x.dirty {
-		x.entry.Put(currentKey(x.entry.Shard, 'm'), x.minute.Append(nil))
+		x.entry.Put(currentKey('m'), x.minute.Append(nil))
 	}
 	if x.dirtyHour {
-		x.entry.Put(currentKey(x.entry.Shard, 'h'), x.hour.Append(nil))
+		x.entry.Put(currentKey('h'), x.hour.Append(nil))
 	}
 	x.dirty, x.dirtyHour = false, false
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/cluster/state/shrink"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -84,14 +85,17 @@ func (x *Keys) Admit(namespace string, calls *command.Calls) *command.Result {
 	return nil
 }
 
+// throttleRecord is the stored form of a throttle.
+type throttleRecord struct {
+	Until int64
+	Task  queue.ID
+}
+
 // Start starts the time of the key of a call that Admit has accepted.
 func (x *Keys) Start(namespace string, call *command.Call) {
 	h := &throttle{namespace: namespace, key: call.Throttle.Key, until: x.entry.After(call.Throttle.Every), id: call.ID, place: -1}
 	x.add(h)
-	w := command.NewWriter(nil)
-	w.Int(h.until)
-	w.ID(h.id)
-	x.entry.Put(keys.ByNames(x.entry.Shard, keys.KindThrottle, h.namespace, h.key), w.Done())
+	x.entry.Put(keys.ByNames(keys.KindThrottle, h.namespace, h.key), codec.Encode(&throttleRecord{Until: h.until, Task: h.id}))
 }
 
 func (x *Keys) add(h *throttle) {
@@ -109,14 +113,13 @@ func (x *Keys) add(h *throttle) {
 func (x *Keys) Load(key, v []byte) error {
 	names, rest, ok := keys.Names(key, 2)
 	if !ok || len(rest) != 0 {
-		return fmt.Errorf("%w: throttle key", command.ErrDamaged)
+		return fmt.Errorf("%w: throttle key", codec.ErrDamaged)
 	}
-	r := command.NewReader(v)
-	h := &throttle{namespace: names[0], key: names[1], until: r.Int(), id: r.ID(), place: -1}
-	if err := r.Err("throttle record"); err != nil {
+	record, err := codec.Decode[throttleRecord](v)
+	if err != nil {
 		return err
 	}
-	x.add(h)
+	x.add(&throttle{namespace: names[0], key: names[1], until: record.Until, id: record.Task, place: -1})
 	return nil
 }
 
@@ -132,6 +135,6 @@ func (x *Keys) Sweep() {
 		if x.of[h.namespace]--; x.of[h.namespace] == 0 {
 			delete(x.of, h.namespace)
 		}
-		x.entry.Delete(keys.ByNames(x.entry.Shard, keys.KindThrottle, h.namespace, h.key))
+		x.entry.Delete(keys.ByNames(keys.KindThrottle, h.namespace, h.key))
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 )
 
-// Shard is the state to which the log is applied. The current state is in
+// StateMachine is the state to which the log is applied. The current state is in
 // memory. Its files may be older, and the log keeps the entries that they lack.
-type Shard interface {
+type StateMachine interface {
 	// Apply applies a log entry and returns a result for each of its commands.
 	// One goroutine calls it in log order. It returns nil for entries at or
 	// below AppliedIndex. It keeps no references to the entry's bytes, except
@@ -18,14 +18,14 @@ type Shard interface {
 	// the servers would otherwise differ, for example at a command of a newer
 	// program.
 	Apply(index, term uint64, entry []byte) []command.Result
-	// UseLog gives the shard access to the log entries after its newest
+	// UseLog gives the state machine access to the log entries after its newest
 	// checkpoint. It is called once, before Apply. read returns nil for Raft's
 	// own entries.
 	UseLog(read func(index uint64) (entry []byte, term uint64, err error))
-	// Skips returns as JSON which parts of entries, from an index on, the shard skips because
+	// Skips returns as JSON which parts of entries, from an index on, the state machine skips because
 	// they panic. It is safe for concurrent use.
 	Skips(from uint64) json.RawMessage
-	// Follow reports that another program wrote the entries of a term. The shard skips of them what
+	// Follow reports that another program wrote the entries of a term. The state machine skips of them what
 	// it has skipped before and what the Skips of other servers name. If anything else panics, so
 	// does Apply. It never runs concurrently with Apply.
 	Follow(term uint64, skips ...json.RawMessage) error
