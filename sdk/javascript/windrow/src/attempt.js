@@ -44,10 +44,6 @@ export class Attempt {
     try {
       const task = tasks.get(this.call.task);
       if (!task) throw new Fatal(`this module has no task ${JSON.stringify(this.call.task)}`, { type: "unknown_task" });
-      if (this.call.resume?.state?.journal) {
-        const message = "this task began to wait in a version of Windrow that kept no variables: start it again with windrow task retry";
-        throw new Fatal(message, { type: "invalid_wait" });
-      }
       const args = argumentsOf(this.call, task.options.params, strict);
       const result = await this.#outcome(() => task.handler(...args));
       if (this.suspension) this.#settle();

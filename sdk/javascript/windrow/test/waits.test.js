@@ -52,7 +52,3 @@ test("cancelled_isNotLostInAnUnusedWait", async () => {
   }));
   assert.equal(error?.type, "cancelled");
 });
-
-test("journal_ofAnOlderVersionFails", async () => {
-  assert.equal((await new Node().call(double, { resume: { state: { journal: [] } } })).error.type, "invalid_wait");
-});

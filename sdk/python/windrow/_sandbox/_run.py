@@ -23,11 +23,6 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
         task = task or find(call["task"])
         if task is None:
             raise InvalidArguments(f"this module has no task {call['task']}", type="unknown_task")
-        if "resume" in call and "journal" in (call["resume"].get("state") or ()):
-            raise Fatal(
-                "this task began to wait in a version of Windrow that kept no variables: start it again with windrow task retry",
-                type="invalid_wait",
-            )
         if task.log_level is not None:
             logging.getLogger().setLevel(task.log_level)
         args, kwargs = task.signature.bind(_scalars.with_digits(envelope) if task.signature.needs_digits else call)
