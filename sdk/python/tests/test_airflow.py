@@ -37,7 +37,10 @@ def run(program: str, **files: str) -> str:
             pathlib.Path(folder, name + ".py").write_text(textwrap.dedent(text))
         done = subprocess.run(
             [sys.executable, "-c", IMPORTS + textwrap.dedent(program)],
-            env={"PYTHONPATH": os.pathsep.join(filter(None, paths)), "PYTHONPYCACHEPREFIX": sys.pycache_prefix or folder + "/.compiled"},
+            env={
+                "PYTHONPATH": os.pathsep.join(filter(None, paths)),
+                "PYTHONPYCACHEPREFIX": sys.pycache_prefix or folder + "/.compiled",
+            },
             cwd=folder,
             capture_output=True,
             text=True,
@@ -308,7 +311,10 @@ class Airflow(unittest.TestCase):
                 except ImportError:
                     print("refused")
         """)
-        self.assertEqual(out.splitlines(), ["EmptyOperator airflow.providers.standard.operators.python postgres_default 0", *["refused"] * 3])
+        self.assertEqual(
+            out.splitlines(),
+            ["EmptyOperator airflow.providers.standard.operators.python postgres_default 0", *["refused"] * 3],
+        )
 
     def test_maps_refuse_unknown_arguments_at_the_upload(self):
         start = """
@@ -353,14 +359,25 @@ class Airflow(unittest.TestCase):
         """
         limits = 'image=None, resources=Model(limits={"memory": "512Mi"})'
         self.assertEqual(workflows(job=pod.replace("FIELDS", limits))["job"]["tasks"]["load"]["memory"], "512MiB")
-        refused = {'image="mine"': "an image", "image=None, env=[1]": "environment variables", "image=None, env_from=[1]": "environment variables"}
+        refused = {
+            'image="mine"': "an image",
+            "image=None, env=[1]": "environment variables",
+            "image=None, env_from=[1]": "environment variables",
+        }
         for fields, what in refused.items():
-            with self.assertRaisesRegex(AssertionError, f"job.py:11: Windrow cannot run a task with {what} in its pod_override"):
+            with self.assertRaisesRegex(
+                AssertionError, f"job.py:11: Windrow cannot run a task with {what} in its pod_override"
+            ):
                 workflows(job=pod.replace("FIELDS", f"{fields}, resources=None"))
 
     def test_placeholder_passes_sockets_only_in_logins(self):
         auth = b"*3\r\n$4\r\nAUTH\r\n$3\r\nann\r\n$15\r\nPW\r\n"
-        messages = {auth: "sent", b"p\0\0\0\x14PW\0": "sent", auth + b"*2\r\n$3\r\nGET\r\n$15\r\nPW\r\n": "refused", b"Q\0\0\0\x1dselect 'PW'\0": "refused"}
+        messages = {
+            auth: "sent",
+            b"p\0\0\0\x14PW\0": "sent",
+            auth + b"*2\r\n$3\r\nGET\r\n$15\r\nPW\r\n": "refused",
+            b"Q\0\0\0\x1dselect 'PW'\0": "refused",
+        }
         out = run(f"""
             import socket, windrow
             from windrow.airflow import _placeholder
@@ -381,7 +398,9 @@ class Airflow(unittest.TestCase):
             "def f(): ...\nwith DAG('job'): task.virtualenv(f, python_version='3.8')()": "asks for Python 3.8",
         }.items():
             with self.assertRaisesRegex(AssertionError, error):
-                workflows(job="from airflow.sdk import DAG, task\nfrom airflow.plugins_manager import AirflowPlugin\n" + text)
+                workflows(
+                    job="from airflow.sdk import DAG, task\nfrom airflow.plugins_manager import AirflowPlugin\n" + text
+                )
 
     def test_url_of_a_hook_counts_as_its_password(self):
         out = run("""
@@ -394,9 +413,29 @@ class Airflow(unittest.TestCase):
         self.assertEqual(out.split(), ["False", "True", "True"])
 
     def test_scripts_that_can_read_anything(self):
-        unknown = ["F=$(echo /a); echo $F; cat $F", "cd `dirname /a/b`; ls", "bash a", "/a/b.sh ", "cd /a && ./b", ". /a", "echo a | xargs cat", "cat a | sh"]
-        known = ["#!/bin/bash\n/bin/cat \\\n /a", "F=$(mktemp); cat $F", "F=$(date); echo > $F; cat $F", "awk '{print $1}' /a | grep $(date)", "jq . /a"]
-        known += ["for f in /a/*; do cat $f; done", "for n in $(seq 3); do echo $n; done", "bash -c 'echo a'", "sha256sum /a"]
+        unknown = [
+            "F=$(echo /a); echo $F; cat $F",
+            "cd `dirname /a/b`; ls",
+            "bash a",
+            "/a/b.sh ",
+            "cd /a && ./b",
+            ". /a",
+            "echo a | xargs cat",
+            "cat a | sh",
+        ]
+        known = [
+            "#!/bin/bash\n/bin/cat \\\n /a",
+            "F=$(mktemp); cat $F",
+            "F=$(date); echo > $F; cat $F",
+            "awk '{print $1}' /a | grep $(date)",
+            "jq . /a",
+        ]
+        known += [
+            "for f in /a/*; do cat $f; done",
+            "for n in $(seq 3); do echo $n; done",
+            "bash -c 'echo a'",
+            "sha256sum /a",
+        ]
         out = run(f"""
             from windrow.airflow._script import can_read_anything
             print(json.dumps([script for script in {unknown + known} if can_read_anything(script, dict())]))
@@ -408,7 +447,14 @@ class Airflow(unittest.TestCase):
             'F="$DATA/a"; touch $F; echo x >> "${F}"': ["/data/a"],
             "cd $DATA && n=$(cat count || echo 0); ls -l old": ["/data/count", "/data/old/*"],
             "echo x | tee -a log-$(date +%F).txt": ["/start/log-*.txt"],
-            "wc -l /a /b-$(date); read n </c; find /d; cp /e /f; sort /g -o /h": ["/a", "/b-*", "/c", "/d/*", "/e", "/g"],
+            "wc -l /a /b-$(date); read n </c; find /d; cp /e /f; sort /g -o /h": [
+                "/a",
+                "/b-*",
+                "/c",
+                "/d/*",
+                "/e",
+                "/g",
+            ],
             "F=/a/`date`; echo x > $F; echo y >> $F": [],
             "F=$(mktemp); echo x >> $F; mv $F /a; echo it is in /b": [],
             "rm -rf /a; mkdir /a; echo x >> /a/b; for f in /c/*; do :; done": ["/c/*"],
