@@ -7,7 +7,7 @@
   // The input for a step that waits for a person: a question with its form and
   // its buttons, or the value of a signal. path is the endpoint that receives it.
   // ondone receives the verb for a message, such as "Approved".
-  let { request = {}, signal, path, ondone, bare = false } = $props();
+  let { request = {}, signal = undefined, path, ondone, bare = false } = $props();
 
   // Each refresh brings a new object, which must not empty the form.
   const text = $derived(JSON.stringify(request));

@@ -15,7 +15,7 @@
   //   format    formats a value
   //   onselect  receives the selected range in milliseconds
   //   slim      shows no title, and numbers only for the bucket below the pointer
-  let { title, at, series, bars = false, format = about, height = 140, onselect, slim = false } = $props();
+  let { title, at, series, bars = false, format = about, height = 140, onselect = undefined, slim = false } = $props();
 
   let box = $state();
   let width = $state(0);

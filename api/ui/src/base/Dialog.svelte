@@ -3,7 +3,7 @@
   import Close from '@lucide/svelte/icons/x';
 
   // A dialog in the middle of the page, or at the bottom on phones.
-  let { open = false, title, text, wide = false, onclose, children } = $props();
+  let { open = false, title, text = undefined, wide = false, onclose, children } = $props();
 </script>
 
 <Dialog.Root {open} onOpenChange={(now) => now || onclose()}>

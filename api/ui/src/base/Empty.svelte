@@ -1,6 +1,6 @@
 <script>
   // What a list shows without items: why it is empty, and a button that helps.
-  let { icon: Icon, title, text, children } = $props();
+  let { icon: Icon = undefined, title, text, children = undefined } = $props();
 </script>
 
 <div class="empty">

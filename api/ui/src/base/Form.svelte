@@ -3,7 +3,7 @@
 
   // A form for a JSON Schema. value() returns its value, or throws an error for
   // invalid input.
-  let { schema, initial, label = 'Value' } = $props();
+  let { schema, initial = undefined, label = 'Value' } = $props();
 
   const own = $props.id();
   const fields = $derived(fieldsOf(schema));

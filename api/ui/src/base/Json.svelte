@@ -6,7 +6,7 @@
 
   // One value of a JSON tree. Objects and arrays can be folded. A file in base64
   // becomes a button, and is called like its member or else like stem.
-  let { value, name, stem, depth = 0 } = $props();
+  let { value, name = undefined, stem, depth = 0 } = $props();
 
   // Larger objects and arrays are folded at first.
   const LARGE = 40;

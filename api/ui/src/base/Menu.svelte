@@ -5,7 +5,7 @@
   // A button with a menu of actions. Each item is {text, icon, run} or {text,
   // icon, href}, with danger and disabled if needed. Items that are false are
   // left out, so that callers can write (condition && {…}).
-  let { label = 'Actions', items, trigger, align = 'end' } = $props();
+  let { label = 'Actions', items, trigger = undefined, align = 'end' } = $props();
   const shown = $derived(items.filter(Boolean));
   const look = $derived(trigger ? 'menu-open' : 'plain icon small');
 
@@ -39,7 +39,7 @@
   <DropdownMenu.Root bind:open>
     <DropdownMenu.Trigger class={look} aria-label={label}>{@render face()}</DropdownMenu.Trigger>
     <DropdownMenu.Portal>
-      <DropdownMenu.Content class="menu" {align} sideOffset={4} collisionPadding={8} preventScroll={false}>
+      <DropdownMenu.Content class="menu" align={align === 'start' ? 'start' : 'end'} sideOffset={4} collisionPadding={8} preventScroll={false}>
         {#each shown as item (item.text)}
           {#if item.href}
             <DropdownMenu.Item>

@@ -1,6 +1,6 @@
 <script>
   // A box in the colour of a tone. With a summary, its content can be folded.
-  let { tone, summary, open = false, children } = $props();
+  let { tone, summary = undefined, open = false, children } = $props();
 </script>
 
 {#if summary}

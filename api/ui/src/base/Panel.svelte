@@ -4,7 +4,7 @@
 
   // The details of one object, beside the list. On small screens, it covers the
   // list. subtitle is a text or a snippet.
-  let { label, title, subtitle, state, onclose, actions, children } = $props();
+  let { label, title, subtitle, state = undefined, onclose, actions = undefined, children } = $props();
 
   function key(event) {
     if (event.key === 'Escape' && !event.defaultPrevented && !document.querySelector('[role=dialog],[role=menu],dialog[open]')) onclose();

@@ -1,7 +1,7 @@
 <script>
   // A part of a view: a heading with its number, actions at the right, and the
   // content below a line.
-  let { title, count, href, actions, children } = $props();
+  let { title, count = undefined, href = undefined, actions = undefined, children } = $props();
   const own = $props.id();
 </script>
 

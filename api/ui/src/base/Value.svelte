@@ -5,7 +5,7 @@
 
   // A JSON value whose parts can be folded, or a text. name is that of the
   // files in the value.
-  let { label, value, text, name = label.toLowerCase(), open = true, wrap = true } = $props();
+  let { label, value = undefined, text = undefined, name = label.toLowerCase(), open = true, wrap = true } = $props();
 
   // Number of characters that are shown at first, because a value can have 64
   // MiB.

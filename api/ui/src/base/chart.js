@@ -20,7 +20,10 @@ function colourOf(box, name) {
   return value;
 }
 
-/** options returns the options of uPlot. hooks are {point(index), select(from, to)}. */
+/**
+ * options returns the options of uPlot. hooks are {point(index), select(from, to)}.
+ * @returns {import('uplot').Options}
+ */
 export function options(Plot, box, look, hooks) {
   const colour = (name) => colourOf(box, name);
   const axis = { stroke: colour('soft'), font: FONT, ticks: { show: false }, size: 24, gap: 4 };

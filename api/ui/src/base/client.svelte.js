@@ -48,6 +48,10 @@ class Client {
     return `v1/${path}${q.size ? `?${q}` : ''}`;
   }
 
+  /**
+   * @param {string} path
+   * @param {RequestInit & {query?: object, headers?: Record<string, string>}} [options]
+   */
   async fetch(path, { query, headers = {}, ...init } = {}) {
     const token = this.token;
     if (token) headers.Authorization = `Bearer ${token}`;

@@ -27,6 +27,8 @@ export class Live {
   /**
    * every is the polling interval in milliseconds. wakes receives each summary of
    * changes and reports whether to read again at once.
+   * @param {Function} read
+   * @param {{every?: number, wakes?: (changes: any) => unknown}} [options]
    */
   constructor(read, { every = 5000, wakes } = {}) {
     this.#read = read;

@@ -1,3 +1,4 @@
+/** @type {[pattern: RegExp, level: string][]} */
 const LEVELS = [
   [/\b(ERROR|CRITICAL|FATAL|PANIC)\b|^\w*(Error|Exception)\b/, 'error'],
   [/\bWARN(ING)?\b/, 'warning'],

@@ -70,7 +70,10 @@ export class Pages {
   }
 }
 
-/** pages reads the given number of items. It also returns whether the list continues. */
+/**
+ * pages reads the given number of items. It also returns whether the list continues.
+ * @returns {Promise<[items: any[], more: boolean]>}
+ */
 export async function pages(path, query, want, signal) {
   const items = [];
   let cursor;

@@ -10,6 +10,7 @@ const OWN = ['view', 'at', 'node', 'only', 'from', 'to', 'version', 'file', 'fin
 class Route {
   section = $state('home');
   id = $state('');
+  /** @type {Record<string, string>} */
   query = $state({});
   // Every request reads it. As a derived value, it restarts no effects when other parameters change.
   namespace = $derived(this.query.ns || 'default');

@@ -32,7 +32,10 @@ export function fieldsOf(schema) {
   });
 }
 
-/** textOf returns the text of a field for a value. */
+/**
+ * textOf returns the text of a field for a value.
+ * @returns {any} a boolean for a switch, otherwise a string
+ */
 export function textOf(value, kind, options) {
   if (value === undefined) return kind === 'switch' ? false : '';
   if (kind === 'switch') return Boolean(value);

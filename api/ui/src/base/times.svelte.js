@@ -95,7 +95,7 @@ class Times {
 
   /** ago formats the distance to now, such as "2 h ago" or "in 5 min". */
   ago = (time) => {
-    const ms = new Date(time) - Math.max(this.now, Date.now());
+    const ms = new Date(time).getTime() - Math.max(this.now, Date.now());
     const size = distance(Math.abs(ms));
     if (!size) return 'now';
     return ms < 0 ? `${size} ago` : `in ${size}`;

@@ -10,6 +10,8 @@ class Toasts {
   /**
    * show reports the result of an action. undo is called if the user takes the
    * action back. link is {href, text}.
+   * @param {string} text
+   * @param {{undo?: () => unknown, link?: {href: string, text: string}, fault?: boolean}} [options]
    */
   show(text, { undo, link, fault = false } = {}) {
     const id = this.#next++;

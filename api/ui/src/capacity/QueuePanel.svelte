@@ -23,7 +23,7 @@
 
   async function limit(event) {
     event.preventDefault();
-    const text = new FormData(event.target).get('rate').trim();
+    const text = String(new FormData(event.target).get('rate')).trim();
     busy = true;
     fault = '';
     try {

@@ -8,7 +8,7 @@
 
   // The files of a module's version, or of its current one. It opens at the task
   // or workflow with the name find.
-  let { name, version, find } = $props();
+  let { name, version = undefined, find } = $props();
 
   const SHOWN = 5000; // lines
 

@@ -88,7 +88,7 @@
   <form class="dialog-form" onsubmit={upload}>
     <label class="captioned file">
       {#if file}<File size={20} /><b class="cut">{file.name}</b><span class="soft">{bytes(file.size)}</span>{:else}<UploadIcon size={20} /><b>Choose or drop a file</b><span class="soft">.py, .js or .wasm</span>{/if}
-      <input class="unseen" type="file" aria-label="File" accept=".wasm,.py,.js,.mjs" onchange={(e) => choose(e.target.files[0])} />
+      <input class="unseen" type="file" aria-label="File" accept=".wasm,.py,.js,.mjs" onchange={(e) => choose(e.currentTarget.files[0])} />
     </label>
     <label class="captioned">Module<input bind:value={name} oninput={look} required pattern="[A-Za-z_][A-Za-z0-9_\-]*" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
     {#if packed}<p class="soft">{packed.language}. {known ? 'This file replaces all code, workflows and schedules of the module. Waiting tasks keep their version.' : 'This creates a new module.'}</p>{/if}

@@ -27,7 +27,7 @@
 
   function pick(event) {
     event.preventDefault();
-    use(new FormData(event.target).get('ns').trim());
+    use(String(new FormData(event.target).get('ns')).trim());
   }
 </script>
 

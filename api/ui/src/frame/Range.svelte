@@ -21,7 +21,7 @@
     event.preventDefault();
     const form = new FormData(event.target);
     open = false;
-    times.fix(Date.parse(form.get('from')), Date.parse(form.get('to')));
+    times.fix(Date.parse(String(form.get('from'))), Date.parse(String(form.get('to'))));
   }
 
   function useZone(event) {

@@ -38,7 +38,7 @@
       ['Data interval', run.data_interval_end > run.data_interval_start && `${zone.date(run.data_interval_start)} to ${zone.date(run.data_interval_end)}`],
       ['Created', times.exact(run.created_at)],
       ['Finished', times.exact(run.finished_at)],
-      ['Waited in the queue', !run.cleared && run.started_at && span(new Date(run.started_at) - new Date(run.created_at))],
+      ['Waited in the queue', !run.cleared && run.started_at && span(Date.parse(run.started_at) - Date.parse(run.created_at))],
       [run.workflow ? 'Steps' : 'Tasks', count(run.task_count)],
       ['Labels', run.labels && Object.entries(run.labels).map(([k, v]) => `${k}=${v}`).join(', ')],
       ['Kept until', times.exact(run.removed_at)],

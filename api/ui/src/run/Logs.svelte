@@ -42,7 +42,7 @@
   }, () => 0);
   const end = $derived(runEnded(run.state) && run.finished_at);
   $effect(() => {
-    needed, end;
+    void [needed, end]; // the effect depends on these
     untrack(touch);
   });
   $effect(() => {

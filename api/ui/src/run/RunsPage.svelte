@@ -57,11 +57,11 @@
       {#each STATES as s (s)}
         <a class="button small" href={route.href('runs', '', { run: s })} aria-current={(filter.state ?? '') === s ? 'true' : undefined}>{s ? label(s) : 'All'}</a>
       {/each}
-      <select class="small" aria-label="Kind" value={filter.kind ?? ''} onchange={(e) => set({ kind: e.target.value })}>
+      <select class="small" aria-label="Kind" value={filter.kind ?? ''} onchange={(e) => set({ kind: e.currentTarget.value })}>
         <option value="">All kinds</option>
         {#each KINDS as k (k)}<option value={k}>{k}</option>{/each}
       </select>
-      {#if !filter.workflow}<label><input type="checkbox" checked={parts} onchange={(e) => set({ parts: e.target.checked ? 'all' : '' })} />Include runs inside other runs</label>{/if}
+      {#if !filter.workflow}<label><input type="checkbox" checked={parts} onchange={(e) => set({ parts: e.currentTarget.checked ? 'all' : '' })} />Include runs inside other runs</label>{/if}
       <span class="soft small">Created: {anyAge ? 'at any time' : times.label}</span>
     </form>
     {#if runs.fault}<p class="fault" role="alert">{runs.fault}</p>{/if}

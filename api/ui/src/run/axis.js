@@ -19,6 +19,7 @@ export function axisOf(start, end, busy, most = 8) {
   const pauses = gaps(start, end, busy);
   const work = end - start - pauses.reduce((sum, [from, to]) => sum + to - from, 0);
   const long = work > 0 ? pauses.filter(([from, to]) => to - from > Math.max(LEAST, LONG * work)) : [];
+  /** @type {{from: number, to: number, size: number, pause?: boolean, x?: number, width?: number}[]} */
   const parts = [];
   let from = start;
   for (const [a, b] of long) {

@@ -68,6 +68,7 @@ export class RunView {
   }
 
   // The response for a run with more than 1,000 tasks does not contain them.
+  /** @returns {Promise<[tasks: any[], partial: boolean]>} */
   async #long(path, signal) {
     const list = [];
     let cursor;

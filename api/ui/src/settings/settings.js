@@ -30,7 +30,7 @@ export async function put({ path, name, body, old, before, done }) {
 }
 
 /** remove deletes a setting after a question. before is the body that restores it, if one exists. */
-export const remove = ({ path, name, version, kind, text, before, done }) =>
+export const remove = ({ path, name, version = undefined, kind, text, before = undefined, done }) =>
   ask({
     title: `Delete the ${kind} ${name}?`,
     text: before ? text : `${text} You cannot undo this.`,

@@ -25,7 +25,7 @@
     event.preventDefault();
     const form = new FormData(event.target);
     open = false;
-    filter.set(Object.fromEntries(Object.keys(FILTERS).map((n) => [n, form.get(n).trim()])));
+    filter.set(Object.fromEntries(Object.keys(FILTERS).map((n) => [n, String(form.get(n)).trim()])));
   }
 
   const chips = $derived([...Object.entries(FILTERS), ['cause', 'Cause'], ['open', 'Open']].filter(([n]) => filter.own[n]));
@@ -54,7 +54,7 @@
         <button class="main">Apply</button>
       </form>
     </Popover>
-    <label class="group"><input type="checkbox" checked={grouped} onchange={(e) => filter.set({ group: e.target.checked ? 'cause' : '' })} />Open failures by cause</label>
+    <label class="group"><input type="checkbox" checked={grouped} onchange={(e) => filter.set({ group: e.currentTarget.checked ? 'cause' : '' })} />Open failures by cause</label>
   </div>
 </div>
 

@@ -19,7 +19,7 @@
   // panel shows the other facts. It is empty for a task that does not exist yet,
   // because its step waits for others. sensor is that of the step, and children
   // follow the outcome.
-  let { id, task = $bindable(), brief = false, sensor, children } = $props();
+  let { id, task = $bindable(), brief = false, sensor = undefined, children = undefined } = $props();
 
   let fault = $state('');
   let reported = $state.raw(); // latest progress

@@ -51,7 +51,7 @@
     <header>
       <label>
         Version of the definition
-        <select value={version} onchange={(e) => set({ version: e.target.value, from: '' })}>{#each versions as v (v)}<option value={v}>{v}</option>{/each}</select>
+        <select value={version} onchange={(e) => set({ version: e.currentTarget.value, from: '' })}>{#each versions as v (v)}<option value={v}>{v}</option>{/each}</select>
       </label>
       {#if shown}<span class="soft">created <Time at={shown.created_at} /></span>{/if}
       <span class="end">
@@ -67,7 +67,7 @@
       {#snippet actions()}
         <label class="small">
           compared with version
-          <select class="small" value={from} onchange={(e) => set({ from: e.target.value })}>
+          <select class="small" value={from} onchange={(e) => set({ from: e.currentTarget.value })}>
             {#if !from}<option value={0}>–</option>{/if}
             {#each versions.filter((v) => v !== version) as v (v)}<option value={v}>{v}</option>{/each}
           </select>

@@ -15,7 +15,7 @@
   // The graph of a workflow. rows are the nodes of a run with their states and
   // times, if one is chosen. bundles says how many items a map has. all also has
   // the nodes that a filter hides, which count for the state of a group.
-  let { plan, rows = [], all = rows, bundles, node, href } = $props();
+  let { plan, rows = [], all = rows, bundles, node = undefined, href } = $props();
 
   // With more nodes than this, groups are folded at first.
   const SMALL = 60;

@@ -26,7 +26,7 @@
 {#if runs.dates.length}
   <label>
     States of the run
-    <select value={id} onchange={(e) => route.go('workflows', runs.workflow, { at: e.target.value }, true)}>
+    <select value={id} onchange={(e) => route.go('workflows', runs.workflow, { at: e.currentTarget.value }, true)}>
       {#each runs.dates.toReversed() as d (d.at)}<option value={d.run.id}>{times.runDate(d.run)}, {label(d.run.state)}</option>{/each}
     </select>
   </label>

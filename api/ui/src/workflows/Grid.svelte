@@ -24,6 +24,7 @@
   let box = $state();
   let height = $state(500);
   let scroll = $state(0);
+  /** @type {[number, number]} */
   let active = $state.raw([0, 0]); // row and column of the keyboard focus; column 0 has the names
 
   const dates = $derived(runs.dates);

@@ -30,7 +30,7 @@
   const between = (day) => from && to && from !== to && day.at >= Math.min(from.at, to.at) && day.at <= Math.max(from.at, to.at);
 
   const dayOf = (event) => {
-    const at = Number(document.elementFromPoint(event.clientX, event.clientY)?.closest('[data-day]')?.dataset.day);
+    const at = Number(document.elementFromPoint(event.clientX, event.clientY)?.closest('[data-day]')?.getAttribute('data-day'));
     return months.flatMap((m) => m.days).find((d) => d?.at === at);
   };
   function down(event) {

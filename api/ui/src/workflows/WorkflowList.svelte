@@ -62,7 +62,7 @@
   {#each modules.data ?? [] as module (module.name)}<ImportErrors {module} />{/each}
   {#if list.data?.length || tag}
     <form role="search" aria-label="Filter workflows" onsubmit={(e) => e.preventDefault()}>
-      <input type="search" aria-label="Find workflows" placeholder="Find workflows" value={route.query.name ?? ''} oninput={(e) => set({ name: e.target.value })} spellcheck="false" autocomplete="off" />
+      <input type="search" aria-label="Find workflows" placeholder="Find workflows" value={route.query.name ?? ''} oninput={(e) => set({ name: e.currentTarget.value })} spellcheck="false" autocomplete="off" />
       {#each tags as t (t)}
         <a class="button small" class:on={t === tag} href={route.href('workflows', '', { tag: t === tag ? '' : t })} aria-current={t === tag ? 'true' : undefined}>{t}</a>
       {/each}
