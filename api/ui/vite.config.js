@@ -9,14 +9,21 @@ const imports = {
   name: 'windrow-imports',
   enforce: 'post',
   generateBundle(_, files) {
-    for (const f of Object.values(files)) if (f.code) f.code = f.code.replace(/(["'`])\.\/(app-[\w-]+\.js)\1/g, '$1./?f=$2$1');
+    for (const f of Object.values(files))
+      if (f.code) f.code = f.code.replace(/(["'`])\.\/(app-[\w-]+\.js)\1/g, '$1./?f=$2$1');
   },
   // The browser starts to load the shared scripts and the font before it has read
   // the files that need them.
   transformIndexHtml(_, { bundle }) {
     const files = Object.values(bundle ?? {});
-    const link = (attrs, wanted) => files.filter(wanted).map((f) => ({ tag: 'link', attrs: { ...attrs, crossorigin: true, href: `?f=${f.fileName}` } }));
-    return [...link({ rel: 'modulepreload' }, (f) => ['base', 'rolldown-runtime'].includes(f.name)), ...link({ rel: 'preload', as: 'font', type: 'font/woff2' }, (f) => f.fileName.endsWith('.woff2'))];
+    const link = (attrs, wanted) =>
+      files
+        .filter(wanted)
+        .map((f) => ({ tag: 'link', attrs: { ...attrs, crossorigin: true, href: `?f=${f.fileName}` } }));
+    return [
+      ...link({ rel: 'modulepreload' }, (f) => ['base', 'rolldown-runtime'].includes(f.name)),
+      ...link({ rel: 'preload', as: 'font', type: 'font/woff2' }, (f) => f.fileName.endsWith('.woff2')),
+    ];
   },
 };
 
@@ -28,7 +35,12 @@ const icons = {
   transform(code, id) {
     if (!/@lucide[\\/]svelte[\\/]dist[\\/]icons[\\/][\w-]+\.svelte$/.test(id)) return undefined;
     const { node, size } = JSON.parse(code.match(/__iconData = ({.*});/)[1]);
-    const parts = node.map(([tag, attrs]) => `<${tag} ${Object.entries(attrs).map(([k, v]) => `${k}="${v}"`).join(' ')} />`);
+    const parts = node.map(
+      ([tag, attrs]) =>
+        `<${tag} ${Object.entries(attrs)
+          .map(([k, v]) => `${k}="${v}"`)
+          .join(' ')} />`,
+    );
     return `<script>let { size = 16 } = $props();</script>
 <svg xmlns="http://www.w3.org/2000/svg" width={size} height={size} viewBox="0 0 ${size} ${size}" fill="none" stroke="currentColor" stroke-width="1.75" stroke-linecap="round" stroke-linejoin="round" aria-hidden="true">${parts.join('')}</svg>`;
   },
@@ -48,7 +60,10 @@ const collect = () => ({
 });
 const notice = (folder) => {
   const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
-  const texts = readdirSync(folder).filter((f) => /^(licen[cs]e|notice)/i.test(f)).sort().map((f) => readFileSync(`${folder}/${f}`, 'utf8'));
+  const texts = readdirSync(folder)
+    .filter((f) => /^(licen[cs]e|notice)/i.test(f))
+    .sort()
+    .map((f) => readFileSync(`${folder}/${f}`, 'utf8'));
   if (!texts.length) throw new Error(`${name} has no license file`);
   return `package ${name} ${version} - ${license ?? UNDECLARED[name]}\n\n${texts.join('\n').split('# Licenses of bundled dependencies')[0].trim()}\n`; // Vite's own dependencies follow
 };
@@ -59,7 +74,11 @@ const licenses = {
   name: 'windrow-licenses',
   generateBundle() {
     const notices = [...new Set([...bundled, ...INLINED].map(notice))].sort();
-    this.emitFile({ type: 'asset', fileName: 'licenses.txt', source: ['The web UI of Windrow contains these packages.\n', ...notices].join('\n') });
+    this.emitFile({
+      type: 'asset',
+      fileName: 'licenses.txt',
+      source: ['The web UI of Windrow contains these packages.\n', ...notices].join('\n'),
+    });
   },
 };
 
@@ -77,7 +96,11 @@ export default defineConfig({
   plugins: [icons, svelte(), imports, collect(), licenses],
   experimental: { renderBuiltUrl: (name) => `?f=${name}` },
   // The layout of graphs.
-  worker: { format: 'es', plugins: () => [collect()], rolldownOptions: { output: { entryFileNames: 'app-[hash].js', chunkFileNames: 'app-[hash].js' } } },
+  worker: {
+    format: 'es',
+    plugins: () => [collect()],
+    rolldownOptions: { output: { entryFileNames: 'app-[hash].js', chunkFileNames: 'app-[hash].js' } },
+  },
   build: {
     target: 'es2022',
     cssTarget: ['chrome123', 'firefox121', 'safari17.5'], // for light-dark()
@@ -90,7 +113,13 @@ export default defineConfig({
         entryFileNames: 'app-[hash].js',
         chunkFileNames: 'app-[hash].js',
         assetFileNames: 'app-[hash][extname]',
-        codeSplitting: { groups: [{ name: 'first', test: FIRST, priority: 2 }, { name: 'base', test: BASE, priority: 1 }, { name: 'work', test: WORK }] },
+        codeSplitting: {
+          groups: [
+            { name: 'first', test: FIRST, priority: 2 },
+            { name: 'base', test: BASE, priority: 1 },
+            { name: 'work', test: WORK },
+          ],
+        },
       },
     },
   },

@@ -37,7 +37,7 @@
 
   // A new namespace or token needs a new stream.
   $effect(() => {
-    route.namespace, client.token;
+    (route.namespace, client.token);
     untrack(() => changes.start());
   });
   $effect(() => overview.start());
@@ -51,7 +51,9 @@
       <Page />
     {:else if fault}
       <div class="wait">
-        <p class="fault" role="alert">This page could not be loaded. Perhaps the node was upgraded in the meantime. ({fault})</p>
+        <p class="fault" role="alert">
+          This page could not be loaded. Perhaps the node was upgraded in the meantime. ({fault})
+        </p>
         <button onclick={() => location.reload()}>Reload</button>
       </div>
     {:else}

@@ -5,6 +5,9 @@ import './base/elements.css';
 import { route } from './base/route.svelte.js';
 import { place } from './places.js';
 
-if (route.id) place(route.section).read?.(route.id).catch(() => {}); // the page reads it again and shows the error
+if (route.id)
+  place(route.section)
+    .read?.(route.id)
+    .catch(() => {}); // the page reads it again and shows the error
 
 mount(App, { target: document.getElementById('page') });

@@ -20,7 +20,10 @@ test('an entry says in words what has changed', () => {
 });
 
 test('records keep their exact text, which their hashes cover', () => {
-  const records = [String.raw`{"number":2,"hash":"ab","entry":{"path":"\u003cx","detail":"a,{\"number\":1"}}`, '{"number":1,"hash":"cd","entry":{}}'];
+  const records = [
+    String.raw`{"number":2,"hash":"ab","entry":{"path":"\u003cx","detail":"a,{\"number\":1"}}`,
+    '{"number":1,"hash":"cd","entry":{}}',
+  ];
   assert.deepEqual(recordsOf(`{"items":[${records}],"next_cursor":"MQ"}`), records);
   assert.deepEqual(recordsOf('{"items":[]}'), []);
 });

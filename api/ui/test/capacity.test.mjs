@@ -17,13 +17,21 @@ describe('Capacity', () => {
 
   test('looks right in each mode', async () => {
     await looks(fixture.origin, '#/capacity', 'capacity', ready);
-    await looks(fixture.origin, '#/capacity/reports', 'queue', (page) => page.getByRole('complementary', { name: 'Queue' }).getByText('reports.render').first().waitFor());
+    await looks(fixture.origin, '#/capacity/reports', 'queue', (page) =>
+      page.getByRole('complementary', { name: 'Queue' }).getByText('reports.render').first().waitFor(),
+    );
   });
 
   test('shows the lost worker and the server that does not answer', async () => {
     const { page } = view;
-    await page.getByRole('region', { name: 'Workers' }).getByRole('row', { name: /n3.*Lost.*2 h ago/ }).waitFor();
-    await page.getByRole('region', { name: 'Servers' }).getByRole('row', { name: /n3.*Unreachable/ }).waitFor();
+    await page
+      .getByRole('region', { name: 'Workers' })
+      .getByRole('row', { name: /n3.*Lost.*2 h ago/ })
+      .waitFor();
+    await page
+      .getByRole('region', { name: 'Servers' })
+      .getByRole('row', { name: /n3.*Unreachable/ })
+      .waitFor();
   });
 
   test('pauses a queue, with an undo', async () => {
@@ -34,7 +42,10 @@ describe('Capacity', () => {
     await row.getByText('Paused', { exact: true }).first().waitFor();
     await page.getByRole('button', { name: 'Undo' }).click();
     await row.getByText('Paused', { exact: true }).first().waitFor({ state: 'detached' });
-    assert.deepEqual(fixture.calls.map((c) => c.path), ['/v1/queues/default/pause', '/v1/queues/default/resume']);
+    assert.deepEqual(
+      fixture.calls.map((c) => c.path),
+      ['/v1/queues/default/pause', '/v1/queues/default/resume'],
+    );
   });
 
   test('retries dead letters and limits a queue', async () => {

@@ -7,7 +7,10 @@ import { open } from './browser.mjs';
 import { startNode } from './node.mjs';
 
 const client = fileURLToPath(new URL('../../../sdk/typescript/dist/', import.meta.url));
-const compiled = await access(client).then(() => true, () => false);
+const compiled = await access(client).then(
+  () => true,
+  () => false,
+);
 
 test('the TypeScript client works in a browser', { skip: !compiled && 'run make client' }, async (t) => {
   const node = await startNode();

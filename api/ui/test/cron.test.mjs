@@ -15,5 +15,17 @@ test('common cron expressions are said in words, others stay', () => {
     '0 3 1 * *': 'first day of the month at 03:00',
   };
   for (const [cron, text] of Object.entries(texts)) assert.equal(cronText(cron), text);
-  for (const cron of ['*/45 * * * *', '0 2 15 * *', '0 2 * 6 *', '0 2,14 * * *', '*/5 2 * * *', '0 2 1 * mon', '0 0 2 * * *', '0 2 * * mon,fri', '@yearly', '']) assert.equal(cronText(cron), cron);
+  for (const cron of [
+    '*/45 * * * *',
+    '0 2 15 * *',
+    '0 2 * 6 *',
+    '0 2,14 * * *',
+    '*/5 2 * * *',
+    '0 2 1 * mon',
+    '0 0 2 * * *',
+    '0 2 * * mon,fri',
+    '@yearly',
+    '',
+  ])
+    assert.equal(cronText(cron), cron);
 });

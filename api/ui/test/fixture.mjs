@@ -12,7 +12,14 @@ import * as settings from './fixture/settings.mjs';
 import * as tasks from './fixture/tasks.mjs';
 import * as workflows from './fixture/workflows.mjs';
 
-const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.woff2': 'font/woff2', '.txt': 'text/plain' };
+const TYPES = {
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript',
+  '.css': 'text/css',
+  '.svg': 'image/svg+xml',
+  '.woff2': 'font/woff2',
+  '.txt': 'text/plain',
+};
 
 // The same policy as in ui.go.
 const source = await readFile(new URL('../ui.go', import.meta.url), 'utf8');
@@ -25,7 +32,15 @@ const policy = [...source.match(/const policy = ([^]*?)\n\n/)[1].matchAll(/"([^"
  */
 export async function startFixture(more = {}, port = 0) {
   const calls = [];
-  const endpoints = Object.entries({ ...home.endpoints, ...tasks.endpoints, ...capacity.endpoints, ...workflows.endpoints, ...schedules.endpoints, ...settings.endpoints, ...more }).reverse();
+  const endpoints = Object.entries({
+    ...home.endpoints,
+    ...tasks.endpoints,
+    ...capacity.endpoints,
+    ...workflows.endpoints,
+    ...schedules.endpoints,
+    ...settings.endpoints,
+    ...more,
+  }).reverse();
   const server = createServer(async (request, answer) => {
     const url = new URL(request.url, 'http://x');
     if (url.pathname === '/') return page(url, answer);
@@ -35,10 +50,23 @@ export async function startFixture(more = {}, port = 0) {
     const text = Buffer.concat(chunks).toString();
     const body = text.startsWith('{') || text.startsWith('[') ? JSON.parse(text) : text;
     const found = find(endpoints, request.method, url.pathname.replace('/v1/', ''));
-    if (request.method !== 'GET') calls.push({ method: request.method, path: url.pathname, body, query: Object.fromEntries(url.searchParams) });
-    const result = found && (typeof found.answer === 'function' ? found.answer({ query: Object.fromEntries(url.searchParams), body, params: found.params }) : found.answer);
-    answer.writeHead(result === undefined ? 404 : (result?.status && result?.code ? result.status : 200), { 'Content-Type': typeof result === 'string' ? 'text/plain' : 'application/json' });
-    answer.end(typeof result === 'string' ? result : JSON.stringify(result ?? { status: 404, title: 'Not found', detail: `${url.pathname} has no data in the fixture` }));
+    if (request.method !== 'GET')
+      calls.push({ method: request.method, path: url.pathname, body, query: Object.fromEntries(url.searchParams) });
+    const result =
+      found &&
+      (typeof found.answer === 'function'
+        ? found.answer({ query: Object.fromEntries(url.searchParams), body, params: found.params })
+        : found.answer);
+    answer.writeHead(result === undefined ? 404 : result?.status && result?.code ? result.status : 200, {
+      'Content-Type': typeof result === 'string' ? 'text/plain' : 'application/json',
+    });
+    answer.end(
+      typeof result === 'string'
+        ? result
+        : JSON.stringify(
+            result ?? { status: 404, title: 'Not found', detail: `${url.pathname} has no data in the fixture` },
+          ),
+    );
   });
   await new Promise((done) => server.listen(port, '127.0.0.1', done));
   return {
@@ -54,7 +82,11 @@ function find(endpoints, method, path) {
   for (const [name, answer] of endpoints) {
     const [wanted, pattern] = name.split(' ');
     const match = wanted === method && path.match(new RegExp(`^${pattern.replace(/:(\w+)/g, '(?<$1>[^/]+)')}$`));
-    if (match) return { answer, params: Object.fromEntries(Object.entries(match.groups ?? {}).map(([k, v]) => [k, decodeURIComponent(v)])) };
+    if (match)
+      return {
+        answer,
+        params: Object.fromEntries(Object.entries(match.groups ?? {}).map(([k, v]) => [k, decodeURIComponent(v)])),
+      };
   }
   return undefined;
 }
@@ -75,4 +107,5 @@ function events(answer) {
   answer.write(': alive\n\n');
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) console.log((await startFixture({}, Number(process.argv[2]) || 0)).origin);
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  console.log((await startFixture({}, Number(process.argv[2]) || 0)).origin);

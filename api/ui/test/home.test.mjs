@@ -40,7 +40,10 @@ describe('Home', () => {
     assert.match(await dialog.textContent(), /windrow task retry --cause c1f0a0/);
     await dialog.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 96 tasks').waitFor();
-    assert.deepEqual(fixture.calls.map((c) => c.body), [{ cause: 'c1f0a0', dry_run: true }, { cause: 'c1f0a0' }]);
+    assert.deepEqual(
+      fixture.calls.map((c) => c.body),
+      [{ cause: 'c1f0a0', dry_run: true }, { cause: 'c1f0a0' }],
+    );
   });
 
   test('shows one time range everywhere', async () => {
@@ -59,7 +62,10 @@ describe('Home', () => {
     await page.getByRole('combobox', { name: 'Search' }).fill('sync_contact');
     await page.getByRole('option', { name: /There can be more matches/ }).waitFor();
     await page.getByRole('combobox', { name: 'Search' }).fill('heic');
-    await page.getByRole('option', { name: /cannot identify image file/ }).first().waitFor();
+    await page
+      .getByRole('option', { name: /cannot identify image file/ })
+      .first()
+      .waitFor();
     await page.keyboard.press('Enter');
     await page.getByRole('complementary', { name: 'Task' }).getByText('cannot identify image file').first().waitFor();
     await page.keyboard.press('Escape');
@@ -81,23 +87,46 @@ describe('Home', () => {
 
 test('an unused node says how to start', async () => {
   const now = new Date().toISOString();
-  const overview = { since: now, until: now, ended: { success: 0, failure: 0, revoked: 0 }, waiting: 0, running: 0, dead: 0, problems: [], failures: [], waits: [], approvals: [], next: [] };
+  const overview = {
+    since: now,
+    until: now,
+    ended: { success: 0, failure: 0, revoked: 0 },
+    waiting: 0,
+    running: 0,
+    dead: 0,
+    problems: [],
+    failures: [],
+    waits: [],
+    approvals: [],
+    next: [],
+  };
   const fixture = await startFixture({ 'GET overview': overview, 'GET tasks': { items: [] } });
   await looks(fixture.origin, '', 'start', async (page) => {
     await page.getByRole('heading', { name: 'Run your first task' }).waitFor();
-    assert.ok((await page.getByRole('region', { name: 'Commands' }).textContent()).includes(`WINDROW_SERVER=${fixture.origin}`));
+    assert.ok(
+      (await page.getByRole('region', { name: 'Commands' }).textContent()).includes(`WINDROW_SERVER=${fixture.origin}`),
+    );
   });
   await fixture.close();
 });
 
 test('only assignees can answer an approval', async () => {
-  for (const [identity, answers] of [[{ name: 'grace', person: true }, true], [{ name: 'grace' }, false]]) {
-    const fixture = await startFixture({ 'GET whoami': { ...identity, roles: [{ role: 'developer', namespaces: ['*'] }] } });
+  for (const [identity, answers] of [
+    [{ name: 'grace', person: true }, true],
+    [{ name: 'grace' }, false],
+  ]) {
+    const fixture = await startFixture({
+      'GET whoami': { ...identity, roles: [{ role: 'developer', namespaces: ['*'] }] },
+    });
     const { page, close } = await open(fixture.origin);
     const asks = page.getByRole('region', { name: 'Needs you' });
     await asks.getByText('Release 4.2 to production?').waitFor();
     await page.getByRole('button', { name: 'You are grace' }).waitFor();
-    assert.equal(await asks.getByText('Only grace, linus can answer.').count(), answers ? 0 : 1, JSON.stringify(identity));
+    assert.equal(
+      await asks.getByText('Only grace, linus can answer.').count(),
+      answers ? 0 : 1,
+      JSON.stringify(identity),
+    );
     await close();
     await fixture.close();
   }
@@ -108,7 +137,10 @@ test('the chart follows the sentence at once', async (t) => {
   const ended = () => ({ success, failure: 0, revoked: 0 });
   const fixture = await startFixture({
     'GET overview': (request) => ({ ...endpoints['GET overview'](request), ended: ended() }),
-    'GET stats': (request) => ({ ...stats(request), groups: [{ buckets: [], total: { ...ended(), run_ms: { p50: success } } }] }),
+    'GET stats': (request) => ({
+      ...stats(request),
+      groups: [{ buckets: [], total: { ...ended(), run_ms: { p50: success } } }],
+    }),
   });
   t.after(fixture.close);
   const { page, close } = await open(fixture.origin);

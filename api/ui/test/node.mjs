@@ -39,7 +39,17 @@ export async function startNode(...flags) {
   const dir = await mkdtemp(join(tmpdir(), 'windrow-page-'));
   const [http, raft] = await freePorts();
   const origin = `http://127.0.0.1:${http}`;
-  const args = ['--data-dir', dir, '--http-addr', `127.0.0.1:${http}`, '--raft-addr', `127.0.0.1:${raft}`, '--concurrency', '4', ...flags];
+  const args = [
+    '--data-dir',
+    dir,
+    '--http-addr',
+    `127.0.0.1:${http}`,
+    '--raft-addr',
+    `127.0.0.1:${raft}`,
+    '--concurrency',
+    '4',
+    ...flags,
+  ];
   let child;
   let gone;
   let said = '';
@@ -61,7 +71,10 @@ export async function startNode(...flags) {
     /** push uploads a test guest as the module name. */
     async push(guest, headers = {}, name = guest) {
       const wasm = await readFile(join(root, 'test/guests/wasm', `${guest}.wasm`));
-      return node.api('PUT', `modules/${name}`, new Uint8Array(wasm), { 'Content-Type': 'application/wasm', ...headers });
+      return node.api('PUT', `modules/${name}`, new Uint8Array(wasm), {
+        'Content-Type': 'application/wasm',
+        ...headers,
+      });
     },
     /** begin starts the process, also after a crash. */
     async begin() {

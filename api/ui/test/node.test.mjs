@@ -8,7 +8,8 @@ import { brief } from '../src/base/format.js';
 import { accessible, live, open, shoot } from './browser.mjs';
 import { startNode, until } from './node.mjs';
 
-const row = (page, ...words) => words.reduce((l, w) => l.filter({ hasText: w }), page.getByRole('grid').getByRole('row'));
+const row = (page, ...words) =>
+  words.reduce((l, w) => l.filter({ hasText: w }), page.getByRole('grid').getByRole('row'));
 
 describe('with a real node', () => {
   let node;
@@ -27,14 +28,27 @@ describe('with a real node', () => {
     await row(page, 'echo.main', 'Succeeded').first().waitFor();
     await node.api('POST', 'tasks?wait=20s', { task: 'fail.main', input: 3, queue: 'mail' });
     await row(page, 'fail.main', 'Failed').first().waitFor();
-    await node.api('POST', 'tasks/batch', Array.from({ length: 300 }, (_, i) => ({ task: 'echo.main', input: i })));
-    await until('all ended', async () => (await page.getByRole('grid').getByText('Waiting').count()) === 0 && (await row(page, 'echo.main').count()) > 10);
+    await node.api(
+      'POST',
+      'tasks/batch',
+      Array.from({ length: 300 }, (_, i) => ({ task: 'echo.main', input: i })),
+    );
+    await until(
+      'all ended',
+      async () =>
+        (await page.getByRole('grid').getByText('Waiting').count()) === 0 &&
+        (await row(page, 'echo.main').count()) > 10,
+    );
     assert.ok((await page.getByRole('grid').getByRole('row').count()) < 80, 'rows out of sight exist');
   });
 
   test('a task shows its arguments unchanged, its log, and a Retry that works', async () => {
     const { page } = view;
-    const { id } = await node.api('POST', 'tasks?wait=20s', '{"task": "echo.main", "input": {"n": 12345678901234567890}, "labels": {"team": "a"}}');
+    const { id } = await node.api(
+      'POST',
+      'tasks?wait=20s',
+      '{"task": "echo.main", "input": {"n": 12345678901234567890}, "labels": {"team": "a"}}',
+    );
     await page.locator(`#t-${id}`).click();
     const panel = page.getByRole('complementary', { name: 'Task' });
     await panel.getByText('12345678901234567890').first().waitFor();

@@ -6,7 +6,8 @@ import { fieldsOf, valueOf } from '../src/base/schema.js';
 import { live, open } from './browser.mjs';
 import { startNode, until } from './node.mjs';
 
-test('rounding keeps the size of a number', () => assert.deepEqual([rate(0.025), span(71 * 3_600_000)], ['0.025', '2 d 23 h']));
+test('rounding keeps the size of a number', () =>
+  assert.deepEqual([rate(0.025), span(71 * 3_600_000)], ['0.025', '2 d 23 h']));
 
 test('a form leaves a flag null', () => {
   const [field] = fieldsOf({ properties: { flag: { type: ['boolean', 'null'], default: null } } });
@@ -37,7 +38,8 @@ describe('On a node', () => {
   });
 
   test('saving a variable keeps its value, and a new one replaces none', async () => {
-    for (const [key, value] of Object.entries({ numbers: NUMBERS, zip: '"10115"' })) await node.api('PUT', `variables/${key}`, `{"value":${value}}`);
+    for (const [key, value] of Object.entries({ numbers: NUMBERS, zip: '"10115"' }))
+      await node.api('PUT', `variables/${key}`, `{"value":${value}}`);
     await go('settings/variables');
     for (const [key, value] of Object.entries({ numbers: NUMBERS, zip: '"10115"' })) {
       await click(`Actions of ${key}`);
@@ -83,7 +85,10 @@ describe('On a node', () => {
   });
 
   test('an empty list that fills has further pages, and each failure is retried once', async () => {
-    const failed = () => until('all have failed', () => node.api('GET', 'overview').then((o) => !o.waiting && !o.running && o.ended.failure));
+    const failed = () =>
+      until('all have failed', () =>
+        node.api('GET', 'overview').then((o) => !o.waiting && !o.running && o.ended.failure),
+      );
     await go('tasks?task=fail');
     await page.getByText('No tasks match').waitFor();
     await live(page);

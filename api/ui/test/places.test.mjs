@@ -20,8 +20,14 @@ describe('The web UI', () => {
 
   test('all views look right in each mode', () =>
     tour(fixture.origin, {
-      calendar: ['#/calendar', (page) => page.getByRole('img', { name: /^nightly-warehouse: 1 run in the last 24 hours, 1 failed/ }).waitFor()],
-      schedule: ['#/calendar/daily-digest', (page) => page.getByRole('complementary', { name: 'Schedule' }).getByText('does not exist').waitFor()],
+      calendar: [
+        '#/calendar',
+        (page) => page.getByRole('img', { name: /^nightly-warehouse: 1 run in the last 24 hours, 1 failed/ }).waitFor(),
+      ],
+      schedule: [
+        '#/calendar/daily-digest',
+        (page) => page.getByRole('complementary', { name: 'Schedule' }).getByText('does not exist').waitFor(),
+      ],
       code: ['#/code', (page) => page.getByRole('link', { name: 'crm', exact: true }).waitFor()],
       module: ['#/code/crm', (page) => page.getByText('13 %').waitFor()],
       connections: ['#/settings', (page) => page.getByText('db.example.com:5432').waitFor()],
@@ -58,10 +64,16 @@ describe('The web UI', () => {
       await dialog.getByLabel('into').fill('2');
       await dialog.getByRole('button', { name: 'Every hour' }).click();
       await dialog.getByRole('region', { name: 'Next times' }).getByRole('listitem').nth(4).waitFor();
-      await dialog.getByText(`windrow schedule put merge crm.merge --cron '0 * * * *' --input '{"from":1,"into":2}'`).waitFor();
+      await dialog
+        .getByText(`windrow schedule put merge crm.merge --cron '0 * * * *' --input '{"from":1,"into":2}'`)
+        .waitFor();
       await dialog.getByRole('button', { name: 'Create' }).click();
       await page.getByText('Created merge').waitFor();
-      assert.deepEqual(fixture.lastChange().body, { cron: '0 * * * *', task: 'crm.merge', input: { from: 1, into: 2 } });
+      assert.deepEqual(fixture.lastChange().body, {
+        cron: '0 * * * *',
+        task: 'crm.merge',
+        input: { from: 1, into: 2 },
+      });
     });
 
     test('runs a schedule now, and undoes its deletion', async () => {
@@ -73,7 +85,12 @@ describe('The web UI', () => {
       await page.getByRole('menuitem', { name: 'Delete' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
       await page.getByRole('link', { name: 'merge', exact: true }).waitFor({ state: 'detached' });
-      await page.getByRole('status').filter({ hasText: 'Deleted merge' }).getByRole('button', { name: 'Undo' }).last().click();
+      await page
+        .getByRole('status')
+        .filter({ hasText: 'Deleted merge' })
+        .getByRole('button', { name: 'Undo' })
+        .last()
+        .click();
       await page.getByRole('link', { name: 'merge', exact: true }).waitFor();
     });
   });
@@ -87,7 +104,10 @@ describe('The web UI', () => {
       await dialog.getByLabel('contact').fill('7');
       await dialog.getByRole('button', { name: 'Run', exact: true }).click();
       await page.getByText('Submitted crm.sync_contact').waitFor();
-      assert.deepEqual(fixture.lastChange().body, { task: 'crm.sync_contact', input: { contact: 7, force: false, fields: ['email'] } });
+      assert.deepEqual(fixture.lastChange().body, {
+        task: 'crm.sync_contact',
+        input: { contact: 7, force: false, fields: ['email'] },
+      });
     });
 
     test('uploads a file', async () => {
@@ -95,7 +115,13 @@ describe('The web UI', () => {
       await go('code');
       await page.getByRole('button', { name: 'Upload' }).click();
       const dialog = page.getByRole('dialog', { name: 'Upload a module' });
-      await dialog.getByLabel('File').setInputFiles({ name: 'hello.py', mimeType: 'text/x-python', buffer: Buffer.from('from windrow import task\n') });
+      await dialog
+        .getByLabel('File')
+        .setInputFiles({
+          name: 'hello.py',
+          mimeType: 'text/x-python',
+          buffer: Buffer.from('from windrow import task\n'),
+        });
       await dialog.getByText('Python. This creates a new module.').waitFor();
       await dialog.getByRole('button', { name: 'Upload' }).click();
       await page.getByText('Uploaded hello, version 1, with 1 task').waitFor();
@@ -145,7 +171,12 @@ describe('The web UI', () => {
       await page.getByRole('menuitem', { name: 'Delete' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
       await row('limits').waitFor({ state: 'detached' });
-      await page.getByRole('status').filter({ hasText: 'Deleted limits' }).getByRole('button', { name: 'Undo' }).last().click();
+      await page
+        .getByRole('status')
+        .filter({ hasText: 'Deleted limits' })
+        .getByRole('button', { name: 'Undo' })
+        .last()
+        .click();
       await row('limits').waitFor();
       assert.deepEqual(fixture.lastChange().body.value, { rows: 1000, days: 30 });
     });
@@ -172,11 +203,19 @@ describe('The web UI', () => {
       const dialog = page.getByRole('dialog', { name: 'New token' });
       await dialog.getByLabel('Name', { exact: true }).fill('backup');
       await dialog.getByLabel('Role').selectOption('Operator');
-      await dialog.getByText('windrow auth token create backup --role operator --namespaces default --expires 90d').waitFor();
+      await dialog
+        .getByText('windrow auth token create backup --role operator --namespaces default --expires 90d')
+        .waitFor();
       await dialog.getByRole('button', { name: 'Create' }).click();
       const shown = await page.getByText(/^wrt_/).textContent();
       assert.match(shown, /^wrt_[\w-]{44}$/);
-      assert.deepEqual(fixture.lastChange().body, { token: shown, name: 'backup', role: 'operator', namespaces: ['default'], expires: '90d' });
+      assert.deepEqual(fixture.lastChange().body, {
+        token: shown,
+        name: 'backup',
+        role: 'operator',
+        namespaces: ['default'],
+        expires: '90d',
+      });
       await page.getByRole('button', { name: 'Done' }).click();
       await row('backup').getByText('Operator').waitFor();
       assert.equal(await page.getByText(/^wrt_/).count(), 0);
@@ -202,9 +241,15 @@ describe('The web UI', () => {
       await row('Delete connection hubspot').getByText('Refused: forbidden').waitFor();
       await page.getByRole('searchbox', { name: 'Search the audit log' }).fill('mail');
       await row('Delete connection hubspot').waitFor({ state: 'detached' });
-      const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Export' }).click()]);
+      const [file] = await Promise.all([
+        page.waitForEvent('download'),
+        page.getByRole('button', { name: 'Export' }).click(),
+      ]);
       const lines = (await readFile(await file.path(), 'utf8')).trim().split('\n');
-      assert.deepEqual(lines.map((l) => JSON.parse(l).entry.path), ['/v1/queues/mail/pause']);
+      assert.deepEqual(
+        lines.map((l) => JSON.parse(l).entry.path),
+        ['/v1/queues/mail/pause'],
+      );
       assert.deepEqual(view.faults, []);
     });
   });

@@ -20,14 +20,21 @@ import { yamlOf } from '../src/workflows/yaml.js';
 test('edges are those that the server names, whatever the definition says', () => {
   const definition = {
     groups: { eu: {} },
-    tasks: { load: { task: 'm.t', group: 'eu' }, report: { task: 'm.t', description: 'runs beside tasks.load, not after it' }, send: { task: 'm.t' } },
+    tasks: {
+      load: { task: 'm.t', group: 'eu' },
+      report: { task: 'm.t', description: 'runs beside tasks.load, not after it' },
+      send: { task: 'm.t' },
+    },
   };
   const plan = planOf({ definition, upstream: { send: ['load', 'report'], 'send-link': ['send'] } });
-  assert.deepEqual([...plan.nodes.values()].map((n) => [n.name, [...n.after], [...n.before], n.rank]), [
-    ['load', [], ['send'], 0],
-    ['report', [], ['send'], 0],
-    ['send', ['load', 'report'], [], 1],
-  ]);
+  assert.deepEqual(
+    [...plan.nodes.values()].map((n) => [n.name, [...n.after], [...n.before], n.rank]),
+    [
+      ['load', [], ['send'], 0],
+      ['report', [], ['send'], 0],
+      ['send', ['load', 'report'], [], 1],
+    ],
+  );
   assert.deepEqual([...plan.groups], [['eu', ['load']]]);
 });
 
@@ -39,8 +46,22 @@ const at = (seconds) => new Date(Date.UTC(2026, 0, 1) + seconds * 1000).toISOStr
 const ran = (node, from, to, more) => ({ node, state: 'success', started_at: at(from), finished_at: at(to), ...more });
 
 test('the timeline of a run shows when nodes waited, and the critical path', () => {
-  const run = { started_at: at(0), finished_at: at(9), upstream: { load: ['fast', 'slow'], report: ['load'], monthly: ['load'] } };
-  const { rows, path } = timelineOf(run, [ran('fast', 0, 1), ran('slow', 0, 4), ran('load', 5, 6), { node: 'monthly', state: 'skipped' }, ran('report', 6, 9)], Date.parse(at(9)));
+  const run = {
+    started_at: at(0),
+    finished_at: at(9),
+    upstream: { load: ['fast', 'slow'], report: ['load'], monthly: ['load'] },
+  };
+  const { rows, path } = timelineOf(
+    run,
+    [
+      ran('fast', 0, 1),
+      ran('slow', 0, 4),
+      ran('load', 5, 6),
+      { node: 'monthly', state: 'skipped' },
+      ran('report', 6, 9),
+    ],
+    Date.parse(at(9)),
+  );
   assert.deepEqual([...path], ['report', 'load', 'slow']);
   const load = rows.find((r) => r.node === 'load');
   assert.equal(load.ready, Date.parse(at(4)), 'it waits for the last of its upstream nodes');
@@ -50,12 +71,19 @@ test('the timeline of a run shows when nodes waited, and the critical path', () 
 
 test('the critical path of a failed run ends with the node that failed', () => {
   const run = { started_at: at(0), finished_at: at(9), failed_node: 'check', upstream: { check: ['load'] } };
-  const { path } = timelineOf(run, [ran('load', 0, 1), ran('check', 1, 2, { state: 'failure' }), ran('other', 0, 9)], 0);
+  const { path } = timelineOf(
+    run,
+    [ran('load', 0, 1), ran('check', 1, 2, { state: 'failure' }), ran('other', 0, 9)],
+    0,
+  );
   assert.deepEqual([...path], ['check', 'load']);
 });
 
 test('a long pause takes little room on the time axis', () => {
-  const axis = axisOf(0, 1_000_000, [[0, 1000], [999_000, 1_000_000]]);
+  const axis = axisOf(0, 1_000_000, [
+    [0, 1000],
+    [999_000, 1_000_000],
+  ]);
   assert.equal(axis.breaks.length, 1);
   assert.ok(axis.at(1000) > 0.4 && axis.at(999_000) < 0.6);
   assert.equal(axis.at(1_000_000), 1);
@@ -63,9 +91,23 @@ test('a long pause takes little room on the time axis', () => {
 });
 
 test('runs are in the order of the dates that they stand for', () => {
-  const run = (id, date, created, more) => ({ id, state: 'success', logical_date: at(date), created_at: at(created), started_at: at(created), finished_at: at(created + 10), ...more });
+  const run = (id, date, created, more) => ({
+    id,
+    state: 'success',
+    logical_date: at(date),
+    created_at: at(created),
+    started_at: at(created),
+    finished_at: at(created + 10),
+    ...more,
+  });
   const dates = byDate([run('late', 0, 500), run('b', 100, 100), run('again', 100, 400, { state: 'failed' })]);
-  assert.deepEqual(dates.map((d) => [d.run.id, d.tries]), [['late', 1], ['again', 2]]);
+  assert.deepEqual(
+    dates.map((d) => [d.run.id, d.tries]),
+    [
+      ['late', 1],
+      ['again', 2],
+    ],
+  );
   const runs = [run('a', 0, 0), run('b', 1, 1), run('c', 2, 2, { finished_at: at(1000) })];
   assert.equal(usual(runs), 10_000);
   assert.equal(level(runs[0], usual(runs)), 0.5, 'one long run does not flatten the others');
@@ -84,27 +126,60 @@ test('a graph of 10,000 nodes is arranged in layers without overlaps', () => {
 });
 
 test('only successes are usual, and a step that did not run has no last duration', () => {
-  const runs = [{ load: ran('load', 0, 1) }, { load: ran('load', 0, 3) }, { load: { ...ran('load', 0, 60), state: 'failure' } }, {}];
-  assert.deepEqual(trendsOf(runs.map((tasks, id) => ({ id, tasks }))).map((r) => [r.usual, r.last, r.change]), [[2000, undefined, 0]]);
+  const runs = [
+    { load: ran('load', 0, 1) },
+    { load: ran('load', 0, 3) },
+    { load: { ...ran('load', 0, 60), state: 'failure' } },
+    {},
+  ];
+  assert.deepEqual(
+    trendsOf(runs.map((tasks, id) => ({ id, tasks }))).map((r) => [r.usual, r.last, r.change]),
+    [[2000, undefined, 0]],
+  );
 });
 
 test('an hour that occurs twice counts twice', () => {
-  const [{ hours }] = weekOf([{ time: 0, failure: 1 }, { time: 3600, success: 2 }], () => 'Sun', () => 2);
+  const [{ hours }] = weekOf(
+    [
+      { time: 0, failure: 1 },
+      { time: 3600, success: 2 },
+    ],
+    () => 'Sun',
+    () => 2,
+  );
   assert.deepEqual(hours[2], { at: 0, until: 7_200_000, done: 3, failure: 1 });
 });
 
 test('a long log is searched before it is shortened', () => {
   assert.match(lines('one\ntwo\nsix\n', '', 4)[0].text, /the first 2 of 3 lines/);
-  assert.deepEqual(lines('one\ntwo\nsix\n', 'ONE', 4).map((l) => l.text), ['one']);
+  assert.deepEqual(
+    lines('one\ntwo\nsix\n', 'ONE', 4).map((l) => l.text),
+    ['one'],
+  );
 });
 
 test('trends compare the last run with the usual duration', () => {
-  const runs = [1, 1, 3].map((seconds, id) => ({ id, at: id, tasks: { load: ran('load', 0, seconds), skip: { state: 'skipped' } } }));
-  assert.deepEqual(trendsOf(runs).map((r) => [r.node, r.usual, r.change]), [['load', 1000, 2]]);
+  const runs = [1, 1, 3].map((seconds, id) => ({
+    id,
+    at: id,
+    tasks: { load: ran('load', 0, seconds), skip: { state: 'skipped' } },
+  }));
+  assert.deepEqual(
+    trendsOf(runs).map((r) => [r.node, r.usual, r.change]),
+    [['load', 1000, 2]],
+  );
 });
 
 test('a definition is written as YAML that means the same', () => {
-  const text = yamlOf({ description: 'a: b', tags: ['x'], tasks: { load: { task: 'm.t', input: '${item}', retry: { max: 3 } }, yes: {}, long: { input: { text: 'word '.repeat(40), list: [1, { a: { b: {} } }] } } } });
+  const text = yamlOf({
+    description: 'a: b',
+    tags: ['x'],
+    tasks: {
+      load: { task: 'm.t', input: '${item}', retry: { max: 3 } },
+      yes: {},
+      long: { input: { text: 'word '.repeat(40), list: [1, { a: { b: {} } }] } },
+    },
+  });
   assert.match(text, /^description: "a: b"\ntags: \[x\]\ntasks:\n/);
   assert.match(text, /\n {2}load: \{task: m\.t, input: "\$\{item\}", retry: \{max: 3\}\}\n {2}"yes": \{\}\n/);
   assert.match(text, /\n {6}list:\n? ?/);
@@ -118,8 +193,14 @@ test('a source file is packed like windrow push does', async () => {
   const list = execFileSync('tar', ['tzf', '-'], { input }).toString().split('\n').filter(Boolean);
   assert.deepEqual(list, ['app/windrow.json', 'app/hello.py']);
   assert.equal(execFileSync('tar', ['xzOf', '-', 'app/hello.py'], { input }).toString(), source);
-  assert.deepEqual(JSON.parse(execFileSync('tar', ['xzOf', '-', 'app/windrow.json'], { input })), { language: 'python', entry: 'hello' });
-  await assert.rejects(pack(new File(['# /// script\n# dependencies = ["httpx"]\n# ///\n'], 'a.py')), /windrow push a\.py/);
+  assert.deepEqual(JSON.parse(execFileSync('tar', ['xzOf', '-', 'app/windrow.json'], { input })), {
+    language: 'python',
+    entry: 'hello',
+  });
+  await assert.rejects(
+    pack(new File(['# /// script\n# dependencies = ["httpx"]\n# ///\n'], 'a.py')),
+    /windrow push a\.py/,
+  );
 });
 
 test('a queue grows while its backlog does, not while a past burst counts', () => {
@@ -152,11 +233,19 @@ test('a short text file is a download, but a hash is not', () => {
 test('a run is in the month and the year of its own time zone', () => {
   const dates = ['2025-12-31T11:30Z', '2026-01-31T11:30Z'].map((at) => ({ at: Date.parse(at) }));
   const months = monthsOf(dates, (at) => new Date(at).toLocaleDateString('sv', { timeZone: 'Pacific/Auckland' }));
-  assert.deepEqual(months.map((m) => m.days.filter((d) => d?.dates.length).map((d) => [d.key, d.number])), [[['2026-02-01', 1]], [['2026-01-01', 1]]]);
+  assert.deepEqual(
+    months.map((m) => m.days.filter((d) => d?.dates.length).map((d) => [d.key, d.number])),
+    [[['2026-02-01', 1]], [['2026-01-01', 1]]],
+  );
 });
 
 test('a retried run counts from its creation, and is not a usual one', () => {
-  const run = { state: 'success', created_at: '2026-01-01T00:00:00Z', started_at: '2026-01-01T00:00:30Z', finished_at: '2026-01-01T00:00:34Z' };
+  const run = {
+    state: 'success',
+    created_at: '2026-01-01T00:00:00Z',
+    started_at: '2026-01-01T00:00:30Z',
+    finished_at: '2026-01-01T00:00:34Z',
+  };
   const cleared = { ...run, cleared: true };
   assert.deepEqual([took(run), took(cleared), usual([run, cleared])], [4000, 34_000, 4000]);
 });

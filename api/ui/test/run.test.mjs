@@ -14,7 +14,8 @@ describe('A run', () => {
   const timeline = () => view.page.getByRole('region', { name: 'Timeline' });
   before(async () => {
     fixture = await startFixture();
-    const first = async (workflow) => (await (await fetch(`${fixture.origin}/v1/runs?workflow=${workflow}&limit=1`)).json()).items[0].id;
+    const first = async (workflow) =>
+      (await (await fetch(`${fixture.origin}/v1/runs?workflow=${workflow}&limit=1`)).json()).items[0].id;
     [failed, asks] = [await first('nightly-warehouse'), await first('refunds')];
     view = await open(fixture.origin, { path: `#/runs/${failed}`, width: 1440, height: 900 });
   });
@@ -23,9 +24,18 @@ describe('A run', () => {
   test('looks right in each mode', () =>
     tour(fixture.origin, {
       runs: ['#/runs', (page) => page.getByRole('link', { name: 'nightly-warehouse' }).first().waitFor()],
-      run: [`#/runs/${failed}`, (page) => page.getByRole('link', { name: /^load Succeeded, on the critical path/ }).waitFor()],
-      'run-node': [`#/runs/${failed}?node=check`, (page) => page.getByRole('complementary').getByText('QualityError').first().waitFor()],
-      'run-graph': [`#/runs/${failed}?view=graph`, (page) => page.getByRole('link', { name: /^check .*Failed/ }).waitFor()],
+      run: [
+        `#/runs/${failed}`,
+        (page) => page.getByRole('link', { name: /^load Succeeded, on the critical path/ }).waitFor(),
+      ],
+      'run-node': [
+        `#/runs/${failed}?node=check`,
+        (page) => page.getByRole('complementary').getByText('QualityError').first().waitFor(),
+      ],
+      'run-graph': [
+        `#/runs/${failed}?view=graph`,
+        (page) => page.getByRole('link', { name: /^check .*Failed/ }).waitFor(),
+      ],
       'run-table': [`#/runs/${failed}?view=table`, (page) => page.getByRole('table').getByText('217 rows').waitFor()],
       'run-details': [`#/runs/${failed}?view=details`, (page) => page.getByText('Data interval').waitFor()],
       'run-asks': [`#/runs/${asks}`, (page) => page.getByRole('form', { name: /Refund/ }).waitFor()],
@@ -46,7 +56,9 @@ describe('A run', () => {
     await page.getByRole('heading', { name: 'Failed after 3.7 s in check' }).waitFor();
     await page.getByText('QualityError: 217 rows of orders have no total.').waitFor();
     await timeline().getByText('×3').waitFor();
-    await timeline().getByRole('link', { name: /^check Failed/ }).click();
+    await timeline()
+      .getByRole('link', { name: /^check Failed/ })
+      .click();
     await node().getByText('QualityError').first().waitFor();
     await page.getByRole('link', { name: 'Table' }).click();
     await page.getByRole('row').filter({ hasText: 'warehouse.quality' }).and(page.locator('[aria-current]')).waitFor();
@@ -95,7 +107,10 @@ describe('A run', () => {
     const { page } = view;
     await page.goto(`${fixture.origin}/#/runs/${asks}`);
     await page.getByText('Waits for approval in approve').waitFor();
-    await page.getByRole('form', { name: /Refund/ }).getByRole('button', { name: 'Reject' }).click();
+    await page
+      .getByRole('form', { name: /Refund/ })
+      .getByRole('button', { name: 'Reject' })
+      .click();
     await page.getByText(/^Rejected: Refund/).waitFor();
     assert.deepEqual(fixture.lastChange().query, { approved: 'false' });
     await page.getByRole('button', { name: 'Cancel', exact: true }).click();
@@ -117,8 +132,16 @@ test('a result shows all digits of a long number', async (t) => {
 });
 
 test('an unfinished run shows the versions of its code', async (t) => {
-  const run = { id: 'r1', kind: 'task', state: 'running', created_at: new Date(), task_count: 1, unfinished_nodes: 1, tasks: {},
-    modules: ['mail@1', 'shop@3'] };
+  const run = {
+    id: 'r1',
+    kind: 'task',
+    state: 'running',
+    created_at: new Date(),
+    task_count: 1,
+    unfinished_nodes: 1,
+    tasks: {},
+    modules: ['mail@1', 'shop@3'],
+  };
   const fixture = await startFixture({ 'GET runs/:id': JSON.stringify(run) });
   t.after(fixture.close);
   const { page, close } = await open(fixture.origin, { path: '#/runs/r1?view=details' });

@@ -16,7 +16,10 @@ test('a form sends what was typed', () => {
 });
 
 test('a form never rounds a number', () => {
-  for (const [type, text] of [['integer', '9007199254740993'], ['array', '[0.12345678901234567891]']]) {
+  for (const [type, text] of [
+    ['integer', '9007199254740993'],
+    ['array', '[0.12345678901234567891]'],
+  ]) {
     if (JSON.rawJSON) assert.equal(sent({ type }, text), text);
     else assert.throws(() => sent({ type }, text), /would round/);
   }
@@ -24,5 +27,8 @@ test('a form never rounds a number', () => {
 
 test('a parameter has the name of its class', () => {
   const order = { $ref: '#/$defs/Order' };
-  assert.deepEqual(paramsOf({ properties: { a: order, b: { anyOf: [order, { type: 'null' }] } } }).map((p) => p.type), ['Order', 'Order']);
+  assert.deepEqual(
+    paramsOf({ properties: { a: order, b: { anyOf: [order, { type: 'null' }] } } }).map((p) => p.type),
+    ['Order', 'Order'],
+  );
 });

@@ -17,17 +17,40 @@ async function provider() {
     const issuer = `http://localhost:${server.address().port}`;
     const json = (body) => response.setHeader('Content-Type', 'application/json').end(JSON.stringify(body));
     if (url.pathname === '/.well-known/openid-configuration')
-      return json({ issuer, authorization_endpoint: `${issuer}/auth`, token_endpoint: `${issuer}/token`, jwks_uri: `${issuer}/keys`, id_token_signing_alg_values_supported: ['RS256'] });
-    if (url.pathname === '/keys') return json({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'key', alg: 'RS256', use: 'sig' }] });
+      return json({
+        issuer,
+        authorization_endpoint: `${issuer}/auth`,
+        token_endpoint: `${issuer}/token`,
+        jwks_uri: `${issuer}/keys`,
+        id_token_signing_alg_values_supported: ['RS256'],
+      });
+    if (url.pathname === '/keys')
+      return json({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'key', alg: 'RS256', use: 'sig' }] });
     if (url.pathname === '/auth') {
       nonce = url.searchParams.get('nonce');
       const back = `${url.searchParams.get('redirect_uri')}?code=x&state=${url.searchParams.get('state')}`;
-      return response.setHeader('Content-Type', 'text/html').end(`<!doctype html><title>Provider</title><a href="${back}">I am Ann</a>`);
+      return response
+        .setHeader('Content-Type', 'text/html')
+        .end(`<!doctype html><title>Provider</title><a href="${back}">I am Ann</a>`);
     }
     const now = Math.floor(Date.now() / 1000);
-    const claims = { iss: issuer, aud: 'windrow', sub: 'ann', iat: now, exp: now + 60, nonce, email: 'ann@example.com', email_verified: true, groups: ['sales-team'] };
+    const claims = {
+      iss: issuer,
+      aud: 'windrow',
+      sub: 'ann',
+      iat: now,
+      exp: now + 60,
+      nonce,
+      email: 'ann@example.com',
+      email_verified: true,
+      groups: ['sales-team'],
+    };
     const text = `${encode({ alg: 'RS256', kid: 'key' })}.${encode(claims)}`;
-    json({ access_token: 'x', token_type: 'Bearer', id_token: `${text}.${createSign('RSA-SHA256').update(text).sign(privateKey, 'base64url')}` });
+    json({
+      access_token: 'x',
+      token_type: 'Bearer',
+      id_token: `${text}.${createSign('RSA-SHA256').update(text).sign(privateKey, 'base64url')}`,
+    });
   });
   await new Promise((done) => server.listen(0, '127.0.0.1', done));
   return server;
@@ -37,8 +60,16 @@ async function provider() {
 async function nodeWithProvider(t) {
   const server = await provider();
   t.after(() => server.close());
-  const node = await startNode('--auth', 'token', '--oidc-issuer', `http://localhost:${server.address().port}`, '--oidc-client-id', 'windrow',
-    '--oidc-roles', 'sales-team=developer:sales');
+  const node = await startNode(
+    '--auth',
+    'token',
+    '--oidc-issuer',
+    `http://localhost:${server.address().port}`,
+    '--oidc-client-id',
+    'windrow',
+    '--oidc-roles',
+    'sales-team=developer:sales',
+  );
   t.after(() => node.stop());
   return node;
 }
@@ -58,7 +89,10 @@ test('people sign in, are at the same place again, and sign out', async (t) => {
   assert.match(page.url(), /#\/tasks\?ns=sales$/);
   faults.length = 0; // the provider, and the refused requests before
   const cookies = await page.context().cookies(node.origin);
-  assert.deepEqual(cookies.map((c) => [c.name, c.httpOnly, c.sameSite]), [['windrow_session', true, 'Strict']]);
+  assert.deepEqual(
+    cookies.map((c) => [c.name, c.httpOnly, c.sameSite]),
+    [['windrow_session', true, 'Strict']],
+  );
   await page.goto(`${node.origin}/#/tasks`);
   await page.waitForURL(/ns=sales/); // ann has no access to the default namespace
   await page.reload();
@@ -77,7 +111,9 @@ test('people confirm the sign-in of the command line', async (t) => {
   await new Promise((done) => program.listen(0, '127.0.0.1', done));
   t.after(() => (program.close(), program.closeAllConnections()));
   const { port } = program.address();
-  const { page, close } = await open(node.origin, { path: `signin?port=${port}&state=mine&token_sha256=${'0'.repeat(64)}` });
+  const { page, close } = await open(node.origin, {
+    path: `signin?port=${port}&state=mine&token_sha256=${'0'.repeat(64)}`,
+  });
   t.after(close);
   await page.getByRole('link', { name: 'I am Ann' }).click();
   await page.getByText('You are signed in as ann@example.com').waitFor();

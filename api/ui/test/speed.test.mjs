@@ -55,7 +55,12 @@ const VIEWS = {
   Workflows: { path: '#/workflows', ready: 'tbody tr' },
   'runs of a workflow': { path: '#/workflows/often', ready: '[role=gridcell]' },
   'graph of 1,000 nodes': { path: '#/runs/{RUN}?view=graph', ready: '[aria-label=Graph] a' },
-  'timeline of 1,000 nodes': { path: '#/runs/{RUN}', ready: '[aria-label=Timeline] a', change: '#/runs/{RUN}?node=n500', changed: '' },
+  'timeline of 1,000 nodes': {
+    path: '#/runs/{RUN}',
+    ready: '[aria-label=Timeline] a',
+    change: '#/runs/{RUN}?node=n500',
+    changed: '',
+  },
 };
 
 describe('with 100,000 tasks, 10,000 runs and a graph of 1,000 nodes', { skip: !process.env.WINDROW_LONG }, () => {
@@ -83,15 +88,35 @@ describe('with 100,000 tasks, 10,000 runs and a graph of 1,000 nodes', { skip: !
 // One task in 50 goes to another queue, so that a filter finds something.
 async function fill(node) {
   await node.push('noop');
-  const tasks = Object.fromEntries(Array.from({ length: 1000 }, (_, i) => [`n${i}`, { task: 'noop.main', after: i < 40 ? [] : [`n${i - 40}`, `n${i - 40 + (i % 40 ? -1 : 1)}`] }]));
+  const tasks = Object.fromEntries(
+    Array.from({ length: 1000 }, (_, i) => [
+      `n${i}`,
+      { task: 'noop.main', after: i < 40 ? [] : [`n${i - 40}`, `n${i - 40 + (i % 40 ? -1 : 1)}`] },
+    ]),
+  );
   await node.api('PUT', 'workflows/graph', { tasks });
   await node.api('PUT', 'workflows/often', { schedule: '* * * * *', tasks: { one: { task: 'noop.main' } } });
   const end = Date.now() - 60_000;
-  await node.api('POST', 'workflows/often/backfill', { start: new Date(end - 9_999 * 60_000).toISOString(), end: new Date(end).toISOString(), max_active_runs: 1000 });
-  for (let done = 0; done < 9; done++) await node.api('POST', 'tasks/batch', Array.from({ length: 10_000 }, (_, i) => ({ task: 'noop.main', queue: i % 50 ? 'default' : 'rare' })));
+  await node.api('POST', 'workflows/often/backfill', {
+    start: new Date(end - 9_999 * 60_000).toISOString(),
+    end: new Date(end).toISOString(),
+    max_active_runs: 1000,
+  });
+  for (let done = 0; done < 9; done++)
+    await node.api(
+      'POST',
+      'tasks/batch',
+      Array.from({ length: 10_000 }, (_, i) => ({ task: 'noop.main', queue: i % 50 ? 'default' : 'rare' })),
+    );
   const { id } = await node.api('POST', 'workflows/graph/runs', {});
   await until('the large graph has run', async () => (await node.api('GET', `runs/${id}`)).finished_at, 600_000);
-  await until('all have ended', async () => (await node.api('GET', 'backfills')).items.every((b) => b.state !== 'running') && (await node.api('GET', 'queues')).items.every((q) => q.pending + q.running === 0), 600_000);
+  await until(
+    'all have ended',
+    async () =>
+      (await node.api('GET', 'backfills')).items.every((b) => b.state !== 'running') &&
+      (await node.api('GET', 'queues')).items.every((q) => q.pending + q.running === 0),
+    600_000,
+  );
   return id;
 }
 
@@ -102,12 +127,15 @@ async function measure(origin, { path, ready, change, changed }, run) {
   const page = await context.newPage();
   await page.addInitScript((wanted) => {
     globalThis.blocked = 0;
-    new PerformanceObserver((list) => list.getEntries().forEach((e) => (globalThis.blocked = Math.max(globalThis.blocked, e.duration)))).observe({ type: 'longtask', buffered: true });
+    new PerformanceObserver((list) =>
+      list.getEntries().forEach((e) => (globalThis.blocked = Math.max(globalThis.blocked, e.duration))),
+    ).observe({ type: 'longtask', buffered: true });
     globalThis.shown = (selector, text) =>
       new Promise((done) => {
         const look = () => {
           const found = [...document.querySelectorAll(selector)];
-          if (found.length && found.every((e) => e.textContent.includes(text))) requestAnimationFrame(() => done(performance.now()));
+          if (found.length && found.every((e) => e.textContent.includes(text)))
+            requestAnimationFrame(() => done(performance.now()));
           else requestAnimationFrame(look);
         };
         look();
@@ -121,7 +149,11 @@ async function measure(origin, { path, ready, change, changed }, run) {
   const { metrics } = await devtools.send('Performance.getMetrics');
   const cpu = 1000 * metrics.find((m) => m.name === 'TaskDuration').value;
   await page.evaluate(() => new Promise((done) => requestIdleCallback(done)));
-  const rest = await page.evaluate(interact, { change: change?.replace('{RUN}', run), ready: change?.includes('node=') ? '[role=complementary], aside' : ready, changed });
+  const rest = await page.evaluate(interact, {
+    change: change?.replace('{RUN}', run),
+    ready: change?.includes('node=') ? '[role=complementary], aside' : ready,
+    changed,
+  });
   await context.close();
   return { first, cpu, ...rest };
 }
@@ -136,7 +168,9 @@ async function interact({ change, ready, changed }) {
     location.hash = change;
     took = (await globalThis.shown(ready, changed)) - from;
   }
-  for (const part of [...document.querySelectorAll('*')].filter((e) => e.scrollHeight > e.clientHeight + 200 && getComputedStyle(e).overflowY !== 'visible')) {
+  for (const part of [...document.querySelectorAll('*')].filter(
+    (e) => e.scrollHeight > e.clientHeight + 200 && getComputedStyle(e).overflowY !== 'visible',
+  )) {
     for (let i = 0; i < 10; i++) {
       part.scrollTop += 400;
       await frame();

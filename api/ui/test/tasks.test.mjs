@@ -6,7 +6,8 @@ import { startFixture } from './fixture.mjs';
 import { until } from './node.mjs';
 
 const rows = (page) => page.getByRole('grid').getByRole('row');
-const onlyFailed = (page) => rows(page).evaluateAll((all) => all.length && all.every((r) => r.querySelector('.state').textContent === 'Failed'));
+const onlyFailed = (page) =>
+  rows(page).evaluateAll((all) => all.length && all.every((r) => r.querySelector('.state').textContent === 'Failed'));
 
 describe('Tasks', () => {
   let fixture;
@@ -21,8 +22,12 @@ describe('Tasks', () => {
   test('look right in each mode', async () => {
     await looks(fixture.origin, '#/tasks', 'tasks', (page) => rows(page).first().waitFor());
     const failed = (await (await fetch(`${fixture.origin}/v1/tasks?state=failure`)).json()).items[0];
-    await looks(fixture.origin, `#/tasks/${failed.id}`, 'task', (page) => page.getByRole('log').getByText('429 Too Many Requests').waitFor());
-    await looks(fixture.origin, '#/tasks?group=cause', 'causes', (page) => page.getByRole('region', { name: 'Open failures' }).getByText('429 Too Many').waitFor());
+    await looks(fixture.origin, `#/tasks/${failed.id}`, 'task', (page) =>
+      page.getByRole('log').getByText('429 Too Many Requests').waitFor(),
+    );
+    await looks(fixture.origin, '#/tasks?group=cause', 'causes', (page) =>
+      page.getByRole('region', { name: 'Open failures' }).getByText('429 Too Many').waitFor(),
+    );
   });
 
   test('say on each row why they failed or wait', async () => {
@@ -52,7 +57,10 @@ describe('Tasks', () => {
     await rows(page).nth(0).hover();
     await rows(page).nth(0).getByRole('checkbox').click();
     await rows(page).nth(2).hover();
-    await rows(page).nth(2).getByRole('checkbox').click({ modifiers: ['Shift'] });
+    await rows(page)
+      .nth(2)
+      .getByRole('checkbox')
+      .click({ modifiers: ['Shift'] });
     await page.getByRole('toolbar').getByRole('button', { name: 'Retry 3' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Retried 3 tasks').waitFor();
@@ -73,7 +81,9 @@ describe('Tasks', () => {
   test('link to their trace', async () => {
     const { page } = view;
     await rows(page).first().click();
-    const link = page.getByRole('complementary', { name: 'Task' }).getByRole('link', { name: '0af7651916cd43dd8448eb211c80319c' });
+    const link = page
+      .getByRole('complementary', { name: 'Task' })
+      .getByRole('link', { name: '0af7651916cd43dd8448eb211c80319c' });
     assert.equal(await link.getAttribute('href'), 'https://traces.example/0af7651916cd43dd8448eb211c80319c');
   });
 

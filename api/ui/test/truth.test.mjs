@@ -23,17 +23,30 @@ describe('After a backfill with failed items', () => {
     node = await startNode();
     await pushPython(node, 'rent');
     const { id } = await node.api('POST', 'workflows/nightly/backfill', { start: '2026-01-01', end: '2026-01-03' });
-    await until('the backfill fails', async () => (await node.api('GET', `backfills/${id}`)).state === 'failed', 120_000);
-    runs = (await node.api('GET', 'runs?workflow=nightly')).items.sort((a, b) => a.logical_date.localeCompare(b.logical_date));
+    await until(
+      'the backfill fails',
+      async () => (await node.api('GET', `backfills/${id}`)).state === 'failed',
+      120_000,
+    );
+    runs = (await node.api('GET', 'runs?workflow=nightly')).items.sort((a, b) =>
+      a.logical_date.localeCompare(b.logical_date),
+    );
     ({ page } = await open(node.origin, { width: 1440, height: 900, timezoneId: 'America/Los_Angeles' }));
   });
   after(() => node?.stop());
 
   test('runs have the days of their schedule', async () => {
-    await page.getByText(/the newest in nightly of \w+ [123] Jan, 00:30 CET/).first().waitFor();
+    await page
+      .getByText(/the newest in nightly of \w+ [123] Jan, 00:30 CET/)
+      .first()
+      .waitFor();
     await go('workflows/nightly');
     await see('gridcell', 'charge: Failed');
-    assert.deepEqual(await page.locator('[role=columnheader] a > span:first-of-type').allTextContents(), ['1', '2', '3']);
+    assert.deepEqual(await page.locator('[role=columnheader] a > span:first-of-type').allTextContents(), [
+      '1',
+      '2',
+      '3',
+    ]);
     await go('workflows/nightly?as=month');
     await see('region', 'January 2026');
     assert.deepEqual(await page.locator('a.day b').allTextContents(), ['1', '2', '3']);
@@ -59,13 +72,19 @@ describe('After a backfill with failed items', () => {
     await panel().getByText('Retried or marked as').waitFor();
     assert.equal(await panel().getByRole('button', { name: 'Retry' }).count(), 0);
     await shoot(page, 'truth-item');
-    await panel().getByRole('link', { name: /^step charge of run/ }).click();
+    await panel()
+      .getByRole('link', { name: /^step charge of run/ })
+      .click();
     await panel().getByText('3 of 3 succeeded').waitFor();
   });
 
   test('the number of each state is that of its rows', async () => {
     await start('late', { ask: { approve: { subject: 'Now?', timeout: '1s' } } }, '?wait=1m');
-    for (const [state, name, n] of [['failure', 'Failed', 7], ['success', 'Succeeded', 8], ['pending,retry,deferred', 'Waiting', 1]]) {
+    for (const [state, name, n] of [
+      ['failure', 'Failed', 7],
+      ['success', 'Succeeded', 8],
+      ['pending,retry,deferred', 'Waiting', 1],
+    ]) {
       await go(`tasks?state=${state}`);
       await see('link', new RegExp(`^${name} ${n}$`));
       await page.locator(`[role=grid][aria-rowcount="${n}"]`).waitFor();
@@ -109,7 +128,11 @@ describe('After a backfill with failed items', () => {
 
   test('a rejection that skips its step is one, too, and its wait counts', async () => {
     const later = { task: 'rent.send', after: ['ask'] };
-    const { id } = await start('form', { ask: { approve: { subject: 'How many?', form: { type: 'object', properties: { n: { type: 'integer' } } } } }, a: later, b: later });
+    const { id } = await start('form', {
+      ask: { approve: { subject: 'How many?', form: { type: 'object', properties: { n: { type: 'integer' } } } } },
+      a: later,
+      b: later,
+    });
     await go(`runs/${id}`);
     await page.getByRole('button', { name: 'Reject' }).click();
     await see('heading', /rejected in ask$/);

@@ -33,7 +33,10 @@ test('A waiting function shows its line, restarts, receives a signal and cleans 
   };
   await push(4711);
   let { id } = await node.api('POST', 'tasks', { task: 'shop.order' });
-  const waits = (version) => until('the wait', () => node.api('GET', `tasks/${id}`).then((got) => got.waits_for === 'signal paid' && got.version === version));
+  const waits = (version) =>
+    until('the wait', () =>
+      node.api('GET', `tasks/${id}`).then((got) => got.waits_for === 'signal paid' && got.version === version),
+    );
   await waits(1);
   await push(4712);
 

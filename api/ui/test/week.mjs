@@ -7,7 +7,8 @@ import { startNode, until } from './node.mjs';
 const DAY = 86_400_000;
 
 /** sourceOf returns a Python module of this folder as a file. */
-export const sourceOf = async (name) => new File([await readFile(new URL(`week/${name}.py`, import.meta.url))], `${name}.py`);
+export const sourceOf = async (name) =>
+  new File([await readFile(new URL(`week/${name}.py`, import.meta.url))], `${name}.py`);
 
 /** pushPython uploads a module of this folder, with more code at its end. */
 export async function pushPython(node, name, more = '') {
@@ -25,8 +26,15 @@ const WORKFLOWS = {
     schedule: '0 2 * * *',
     tasks: {
       extract: { task: 'warehouse.extract', input: '${run.logical_date}' },
-      check: { task: 'warehouse.check', kwargs: { day: '${run.logical_date}', missing: '${vars.missing}' }, after: ['extract'] },
-      load: { map: { over: '${tasks.extract.result}', do: { task: 'warehouse.load', args: ['${item}'] } }, after: ['check'] },
+      check: {
+        task: 'warehouse.check',
+        kwargs: { day: '${run.logical_date}', missing: '${vars.missing}' },
+        after: ['extract'],
+      },
+      load: {
+        map: { over: '${tasks.extract.result}', do: { task: 'warehouse.load', args: ['${item}'] } },
+        after: ['check'],
+      },
       report: { task: 'warehouse.report', args: ['${tasks.load.result}'] },
       mail: { task: 'mail.main', after: ['report'] },
     },
@@ -45,7 +53,10 @@ const WORKFLOWS = {
   rates: {
     description: 'Updates the exchange rates',
     schedule: '0 * * * *',
-    tasks: { fetch: { task: 'ops.main', input: { base: 'EUR' } }, store: { task: 'ops.main', input: '${tasks.fetch.result}' } },
+    tasks: {
+      fetch: { task: 'ops.main', input: { base: 'EUR' } },
+      store: { task: 'ops.main', input: '${tasks.fetch.result}' },
+    },
   },
   refunds: {
     description: 'Pays money back after a person has agreed',
@@ -53,7 +64,10 @@ const WORKFLOWS = {
     params: { type: 'object', properties: { customer: { type: 'string' }, amount: { type: 'number' } } },
     tasks: {
       order: { task: 'ops.main', input: '${params}' },
-      approve: { approve: { subject: 'Refund € ${params.amount} to ${params.customer}?', timeout: '24h' }, after: ['order'] },
+      approve: {
+        approve: { subject: 'Refund € ${params.amount} to ${params.customer}?', timeout: '24h' },
+        after: ['order'],
+      },
       pay: { task: 'ops.main', input: '${params.amount}', when: 'tasks.approve.result.approved' },
     },
   },
@@ -79,7 +93,8 @@ const SETTINGS = {
 async function backfill(node, name, days) {
   const span = { start: new Date(Date.now() - days * DAY).toISOString(), end: new Date().toISOString() };
   const { logical_dates } = await node.api('POST', `workflows/${name}/backfill`, { ...span, dry_run: true });
-  if (name === 'nightly-warehouse') await node.api('PUT', 'variables/missing', { value: { [logical_dates.at(-1).slice(0, 10)]: 217 } });
+  if (name === 'nightly-warehouse')
+    await node.api('PUT', 'variables/missing', { value: { [logical_dates.at(-1).slice(0, 10)]: 217 } });
   const { id } = await node.api('POST', `workflows/${name}/backfill`, { ...span, max_active_runs: 4 });
   return id;
 }
@@ -94,7 +109,14 @@ const tasks = () => [
   ...many(200, () => ({ task: 'mail.main', queue: 'mail' })),
   ...many(30, (i) => ({ task: 'ops.main', queue: 'imports', input: i })),
   ...many(12, (i) => ({ task: 'ops.main', queue: 'later', input: i, countdown: `${20 + i * 37}m` })),
-  ...many(2, () => ({ task: 'media.main', queue: 'video', input: 3_600_000, timeout: '2h', pool: 'postgres', max_deliveries: 1 })),
+  ...many(2, () => ({
+    task: 'media.main',
+    queue: 'video',
+    input: 3_600_000,
+    timeout: '2h',
+    pool: 'postgres',
+    max_deliveries: 1,
+  })),
 ];
 
 // Returns when the past dates have run.
@@ -102,14 +124,33 @@ async function fillWeek(node) {
   for (const [name, guest] of Object.entries(GUESTS)) await node.push(guest, {}, name);
   for (const name of ['crm', 'warehouse', 'billing']) await pushPython(node, name);
   for (const [path, body] of Object.entries(SETTINGS)) await node.api('PUT', path, body);
-  const backfills = [await backfill(node, 'nightly-warehouse', 8), await backfill(node, 'daily-digest', 3), await backfill(node, 'rates', 1)];
+  const backfills = [
+    await backfill(node, 'nightly-warehouse', 8),
+    await backfill(node, 'daily-digest', 3),
+    await backfill(node, 'rates', 1),
+  ];
   await node.api('POST', 'tasks/batch', tasks());
-  for (const [customer, amount] of [['Ada Lovelace', 1240], ['Grace Hopper', 89.5]]) await node.api('POST', 'workflows/refunds/runs', { params: { customer, amount } });
+  for (const [customer, amount] of [
+    ['Ada Lovelace', 1240],
+    ['Grace Hopper', 89.5],
+  ])
+    await node.api('POST', 'workflows/refunds/runs', { params: { customer, amount } });
   await node.api('POST', 'workflows/statements/runs', {});
-  for (const day of ['2026-03-01', '2026-03-02']) await node.api('POST', 'workflows/reminders/runs', { logical_date: `${day}T12:00:00Z` });
+  for (const day of ['2026-03-01', '2026-03-02'])
+    await node.api('POST', 'workflows/reminders/runs', { logical_date: `${day}T12:00:00Z` });
   await node.api('POST', 'workflows/payments/runs?wait=2m', {});
-  for (const id of backfills) await until('the past dates have run', async () => (await node.api('GET', `backfills/${id}`)).state !== 'running', 120_000);
-  await until('the other tasks have run', async () => (await node.api('GET', 'queues')).items.every((q) => !['default', 'crm'].includes(q.name) || q.pending === 0), 120_000);
+  for (const id of backfills)
+    await until(
+      'the past dates have run',
+      async () => (await node.api('GET', `backfills/${id}`)).state !== 'running',
+      120_000,
+    );
+  await until(
+    'the other tasks have run',
+    async () =>
+      (await node.api('GET', 'queues')).items.every((q) => !['default', 'crm'].includes(q.name) || q.pending === 0),
+    120_000,
+  );
 }
 
 /** startWeek starts a server and a worker, and fills them. */
@@ -117,7 +158,17 @@ export async function startWeek() {
   const node = await startNode('--node-id', 'n1', '--queues', 'default,crm,mail,imports,later');
   let worker;
   try {
-    worker = await startNode('--node-id', 'n2', '--role', 'worker', '--prepare-languages=false', '--join', node.raft, '--queues', 'video');
+    worker = await startNode(
+      '--node-id',
+      'n2',
+      '--role',
+      'worker',
+      '--prepare-languages=false',
+      '--join',
+      node.raft,
+      '--queues',
+      'video',
+    );
     await fillWeek(node);
   } catch (fault) {
     await worker?.stop();

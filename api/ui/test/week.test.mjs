@@ -82,9 +82,14 @@ describe('from Home', () => {
     await page.keyboard.press('Enter');
     await look('home');
     await ask.getByRole('button', { name: 'Reject' }).click();
-    const [run] = await until('the run ends', async () => ((list) => list.length && list)(await runs({ workflow: 'reminders', state: 'success' })));
+    const [run] = await until('the run ends', async () =>
+      ((list) => list.length && list)(await runs({ workflow: 'reminders', state: 'success' })),
+    );
     const { tasks } = await node.api('GET', `runs/${run.id}`);
-    assert.deepEqual([tasks.approve.result, tasks.remind.state], [{ approved: false, comment: 'too early' }, 'skipped']);
+    assert.deepEqual(
+      [tasks.approve.result, tasks.remind.state],
+      [{ approved: false, comment: 'too early' }, 'skipped'],
+    );
   });
 
   person('a person finds the tasks of a customer, but not by a secret', async () => {
@@ -102,9 +107,17 @@ describe('from Home', () => {
   });
 
   person('a person finds the failed item of a map, and reads the logs of its run', async () => {
-    await region('Open failures').getByRole('link', { name: /^TypeError/ }).click();
-    await page.getByText(/^item 2 \(customer_id=4711\) failed: TypeError/).first().waitFor();
-    assert.match(await region('Items').getByRole('listitem').first().textContent(), /customer_id=4711.*Failed.*TypeError/s);
+    await region('Open failures')
+      .getByRole('link', { name: /^TypeError/ })
+      .click();
+    await page
+      .getByText(/^item 2 \(customer_id=4711\) failed: TypeError/)
+      .first()
+      .waitFor();
+    assert.match(
+      await region('Items').getByRole('listitem').first().textContent(),
+      /customer_id=4711.*Failed.*TypeError/s,
+    );
     await look('map');
     await page.getByRole('button', { name: 'Close', exact: true }).click();
     await page.getByRole('link', { name: 'Logs' }).click();
@@ -154,7 +167,9 @@ describe('from Home', () => {
     await button('Backfill').click();
     await button(/^Start \d runs$/).click();
     await page.getByText(/^Backfilling \d dates/).waitFor();
-    await until('the backfill succeeds', async () => (await node.api('GET', 'backfills')).items.every((b) => b.state !== 'running'));
+    await until('the backfill succeeds', async () =>
+      (await node.api('GET', 'backfills')).items.every((b) => b.state !== 'running'),
+    );
   });
 
   person('a person uploads a module', async () => {
@@ -174,7 +189,10 @@ describe('from Home', () => {
 
   person('a person sees that a worker has died, and what it ran', async () => {
     await worker.crash();
-    await page.getByText(/Worker n2 /).first().click();
+    await page
+      .getByText(/Worker n2 /)
+      .first()
+      .click();
     await page.getByRole('row').filter({ hasText: 'n2' }).getByText('Lost').waitFor();
   });
 
@@ -185,10 +203,16 @@ describe('from Home', () => {
     const [run] = await runs({ workflow: 'nightly-warehouse', limit: 1 });
     const [failed] = (await node.api('GET', 'tasks?state=failure&task=crm.sync_contact&limit=1')).items;
     const paths = [
-      'home tasks tasks?state=failure&group=cause capacity capacity/mail calendar calendar/heartbeat runs workflows code code/crm code/crm?view=source assets settings'.split(' '),
+      'home tasks tasks?state=failure&group=cause capacity capacity/mail calendar calendar/heartbeat runs workflows code code/crm code/crm?view=source assets settings'.split(
+        ' ',
+      ),
       ['variables', 'secrets', 'webhooks', 'routes', 'tokens', 'audit'].map((tab) => `settings/${tab}`),
-      ['', '?as=month', '?view=graph', '?view=trends', '?view=definition', '?view=schedule'].map((tab) => `workflows/nightly-warehouse${tab}`),
-      ['', '?node=check', '?view=graph', '?view=table', '?view=logs', '?view=details'].map((tab) => `runs/${run.id}${tab}`),
+      ['', '?as=month', '?view=graph', '?view=trends', '?view=definition', '?view=schedule'].map(
+        (tab) => `workflows/nightly-warehouse${tab}`,
+      ),
+      ['', '?node=check', '?view=graph', '?view=table', '?view=logs', '?view=details'].map(
+        (tab) => `runs/${run.id}${tab}`,
+      ),
       `tasks/${failed.id}`,
     ].flat();
     const ready = async (of) => {

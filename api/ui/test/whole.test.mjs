@@ -84,8 +84,14 @@ describe('With more than a page', () => {
     assert.equal(bands(await download()), 60);
     const client = { get: (path) => node.api('GET', path), fetch: (path) => fetch(`${node.origin}/v1/${path}`) };
     const plain = await end(await start('few', map(9)));
-    for (const most of [{ tasks: 4, characters: 1e6 }, { tasks: 100, characters: 1 }]) {
-      assert.match(fileOf(await new RunLogs(client, undefined, most).read(plain.id, Infinity))[0], /^INCOMPLETE: Only the first 4 tasks/);
+    for (const most of [
+      { tasks: 4, characters: 1e6 },
+      { tasks: 100, characters: 1 },
+    ]) {
+      assert.match(
+        fileOf(await new RunLogs(client, undefined, most).read(plain.id, Infinity))[0],
+        /^INCOMPLETE: Only the first 4 tasks/,
+      );
     }
   });
 
@@ -99,7 +105,10 @@ describe('With more than a page', () => {
   });
 
   test('a long log is searched from its start, and says what it lacks', async () => {
-    const id = await logs('talks', { long: { task: 'rent.talk', args: [2400] }, over: { task: 'rent.talk', args: [5000] } });
+    const id = await logs('talks', {
+      long: { task: 'rent.talk', args: [2400] },
+      over: { task: 'rent.talk', args: [5000] },
+    });
     await search('first words');
     await see('Found in 2 of 2 tasks.');
     assert.match(await download(), /^INCOMPLETE: over: the log is over the size limit/);
@@ -132,7 +141,10 @@ describe('With more than a page', () => {
   });
 
   test('a new time keeps the arguments of a schedule', async () => {
-    for (const [name, call] of Object.entries({ listed: '"args":[9007199254740993]', named: '"kwargs":{"n":9007199254740993}' })) {
+    for (const [name, call] of Object.entries({
+      listed: '"args":[9007199254740993]',
+      named: '"kwargs":{"n":9007199254740993}',
+    })) {
       await node.api('PUT', `schedules/${name}`, `{"cron":"0 2 1 1 *","task":"rent.band",${call}}`);
       await go('calendar');
       await page.reload();

@@ -9,7 +9,10 @@ import { startNode, until } from './node.mjs';
 const sales = {
   description: 'Load the sales of a day',
   schedule: { cron: '0 3 * * *' },
-  params: { type: 'object', properties: { region: { enum: ['eu', 'us'], default: 'eu' }, limit: { type: 'integer', default: 10 } } },
+  params: {
+    type: 'object',
+    properties: { region: { enum: ['eu', 'us'], default: 'eu' }, limit: { type: 'integer', default: 10 } },
+  },
   tasks: {
     extract: { task: 'echo.main', input: '${params}' },
     each: { map: { over: ['a', 'b', 'c'], do: { task: 'echo.main', input: '${item}' } }, after: ['extract'] },
@@ -59,7 +62,9 @@ describe('with a real node', () => {
     await page.goto(`${node.origin}/#/workflows/sales?view=schedule`);
     await page.getByRole('region', { name: 'Next times' }).getByRole('listitem').nth(4).waitFor();
     await page.getByRole('button', { name: 'Weekdays at 09:00' }).click();
-    await until('other times', async () => /, 09:00/.test(await page.getByRole('region', { name: 'Next times' }).textContent()));
+    await until('other times', async () =>
+      /, 09:00/.test(await page.getByRole('region', { name: 'Next times' }).textContent()),
+    );
     await page.getByRole('button', { name: 'Save schedule' }).click();
     await page.getByText('Saved the schedule as version 2 of sales').waitFor();
     await page.getByRole('button', { name: 'Backfill past dates' }).click();
@@ -73,7 +78,9 @@ describe('with a real node', () => {
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Upload' }).click();
     const dialog = page.getByRole('dialog', { name: 'Upload a module' });
-    await dialog.getByLabel('File').setInputFiles(join(fileURLToPath(new URL('../../..', import.meta.url)), 'test/guests/wasm/noop.wasm'));
+    await dialog
+      .getByLabel('File')
+      .setInputFiles(join(fileURLToPath(new URL('../../..', import.meta.url)), 'test/guests/wasm/noop.wasm'));
     await dialog.getByText('WebAssembly. This creates a new module.').waitFor();
     await dialog.getByRole('button', { name: 'Upload' }).click();
     await page.getByRole('button', { name: 'Run noop.main' }).click();

@@ -5,7 +5,11 @@ import { open, tour } from './browser.mjs';
 import { startFixture } from './fixture.mjs';
 import { until } from './node.mjs';
 
-const entry = (page, name) => page.getByRole('table').getByRole('row').filter({ has: page.getByRole('link', { name, exact: true }) });
+const entry = (page, name) =>
+  page
+    .getByRole('table')
+    .getByRole('row')
+    .filter({ has: page.getByRole('link', { name, exact: true }) });
 
 describe('Workflows', () => {
   let fixture;
@@ -20,19 +24,37 @@ describe('Workflows', () => {
   test('look right in each mode', () => {
     const tab = (name) => `#/workflows/nightly-warehouse?view=${name}`;
     return tour(fixture.origin, {
-      workflows: ['#/workflows', (page) => page.getByRole('img', { name: /Last runs of nightly-warehouse: 14 dates/ }).waitFor()],
-      'workflow-runs': ['#/workflows/nightly-warehouse', (page) => page.getByRole('gridcell', { name: 'check: Failed' }).first().waitFor()],
-      'workflow-month': ['#/workflows/nightly-warehouse?as=month', (page) => page.getByRole('region', { name: /20\d\d/ }).first().waitFor()],
+      workflows: [
+        '#/workflows',
+        (page) => page.getByRole('img', { name: /Last runs of nightly-warehouse: 14 dates/ }).waitFor(),
+      ],
+      'workflow-runs': [
+        '#/workflows/nightly-warehouse',
+        (page) => page.getByRole('gridcell', { name: 'check: Failed' }).first().waitFor(),
+      ],
+      'workflow-month': [
+        '#/workflows/nightly-warehouse?as=month',
+        (page) =>
+          page
+            .getByRole('region', { name: /20\d\d/ })
+            .first()
+            .waitFor(),
+      ],
       'workflow-graph': [tab('graph'), (page) => page.getByRole('link', { name: /^check .*Failed/ }).waitFor()],
       'workflow-trends': [tab('trends'), (page) => page.getByRole('img', { name: /^report: usually/ }).waitFor()],
       'workflow-definition': [tab('definition'), (page) => page.getByText('tasks.orders.retry.max').waitFor()],
-      'workflow-schedule': [tab('schedule'), (page) => page.getByRole('region', { name: 'Next times' }).getByRole('listitem').first().waitFor()],
+      'workflow-schedule': [
+        tab('schedule'),
+        (page) => page.getByRole('region', { name: 'Next times' }).getByRole('listitem').first().waitFor(),
+      ],
     });
   });
 
   test('say why the last run failed, and lead to it', async () => {
     const { page } = view;
-    await entry(page, 'nightly-warehouse').getByRole('link', { name: 'check: QualityError: 217 rows of orders have no total' }).click();
+    await entry(page, 'nightly-warehouse')
+      .getByRole('link', { name: 'check: QualityError: 217 rows of orders have no total' })
+      .click();
     await page.getByRole('heading', { name: 'Failed after 3.7 s in check' }).waitFor();
     await page.goBack();
     await entry(page, 'rates').locator('.recovered').waitFor(); // a later run has succeeded
@@ -76,8 +98,12 @@ describe('Workflows', () => {
     await page.goto(`${fixture.origin}/#/workflows/nightly-warehouse`);
     const grid = page.getByRole('treegrid');
     await grid.getByRole('gridcell', { name: 'check: Failed' }).first().waitFor();
-    const heads = await grid.getByRole('columnheader').getByRole('link').evaluateAll((all) => all.map((a) => a.href));
-    const newest = (await (await fetch(`${fixture.origin}/v1/runs?workflow=nightly-warehouse&limit=1`)).json()).items[0];
+    const heads = await grid
+      .getByRole('columnheader')
+      .getByRole('link')
+      .evaluateAll((all) => all.map((a) => a.href));
+    const newest = (await (await fetch(`${fixture.origin}/v1/runs?workflow=nightly-warehouse&limit=1`)).json())
+      .items[0];
     assert.ok(heads.at(-1).endsWith(newest.id));
     await grid.focus();
     for (const key of ['Home', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
@@ -93,7 +119,9 @@ describe('Workflows', () => {
     await dialog.getByLabel('From').fill('2026-12-01');
     await dialog.getByLabel('To', { exact: true }).fill('2026-12-03');
     await dialog.getByText('3 runs', { exact: true }).waitFor();
-    await dialog.getByText('windrow workflow backfill nightly-warehouse --from 2026-12-01 --to 2026-12-03 --max-active-runs 3').waitFor();
+    await dialog
+      .getByText('windrow workflow backfill nightly-warehouse --from 2026-12-01 --to 2026-12-03 --max-active-runs 3')
+      .waitFor();
     await dialog.getByRole('button', { name: 'Start 3 runs' }).click();
     await page.getByText('Backfilling 3 dates').waitFor();
     assert.equal(fixture.lastChange().body.start, '2026-12-01');
@@ -114,14 +142,50 @@ describe('Workflows', () => {
 test('a graph of 1,000 nodes is quick to look at', async (t) => {
   const tasks = Object.fromEntries(Array.from({ length: 1000 }, (_, i) => [`n${i}`, { task: 'm.t' }]));
   // Each layer is half a row above the one before it.
-  const upstream = Object.fromEntries(Array.from({ length: 950 }, (_, i) => [`n${i + 50}`, i % 50 ? [`n${i - 1}`, `n${i}`] : [`n${i}`]]));
+  const upstream = Object.fromEntries(
+    Array.from({ length: 950 }, (_, i) => [`n${i + 50}`, i % 50 ? [`n${i - 1}`, `n${i}`] : [`n${i}`]]),
+  );
   const large = { name: 'large', version: 1, task_count: 1000, definition: { tasks }, upstream, versions: [1] };
   const at = new Date().toISOString();
-  const ran = Object.fromEntries(Object.keys(tasks).map((n, i) => [n, { task_id: `t${i}`, task: 'm.t', state: i === 700 ? 'failure' : 'success', attempt: 1, started_at: at, finished_at: at }]));
-  const run = { id: 'r1', kind: 'workflow', workflow: 'large', version: 1, state: 'failed', created_at: at, started_at: at, finished_at: at, task_count: 1000, unfinished_nodes: 0 };
-  const fixture = await startFixture({ 'GET runs/:id/workflow': large, 'GET runs': { items: [run] }, 'GET runs/:id': ({ params }) => (params.id === 'r1' ? { ...run, tasks: ran, upstream } : { ...run, id: 'r2', state: 'success', tasks: { ...ran, n700: ran.n1 }, upstream }) });
+  const ran = Object.fromEntries(
+    Object.keys(tasks).map((n, i) => [
+      n,
+      {
+        task_id: `t${i}`,
+        task: 'm.t',
+        state: i === 700 ? 'failure' : 'success',
+        attempt: 1,
+        started_at: at,
+        finished_at: at,
+      },
+    ]),
+  );
+  const run = {
+    id: 'r1',
+    kind: 'workflow',
+    workflow: 'large',
+    version: 1,
+    state: 'failed',
+    created_at: at,
+    started_at: at,
+    finished_at: at,
+    task_count: 1000,
+    unfinished_nodes: 0,
+  };
+  const fixture = await startFixture({
+    'GET runs/:id/workflow': large,
+    'GET runs': { items: [run] },
+    'GET runs/:id': ({ params }) =>
+      params.id === 'r1'
+        ? { ...run, tasks: ran, upstream }
+        : { ...run, id: 'r2', state: 'success', tasks: { ...ran, n700: ran.n1 }, upstream },
+  });
   t.after(() => fixture.close());
-  const { page, faults, close } = await open(fixture.origin, { path: '#/runs/r1?view=graph', width: 1440, height: 900 });
+  const { page, faults, close } = await open(fixture.origin, {
+    path: '#/runs/r1?view=graph',
+    width: 1440,
+    height: 900,
+  });
   t.after(close);
   const graph = page.getByRole('region', { name: 'Graph' });
   await graph.getByRole('link', { name: /^n700 .*Failed/ }).waitFor(); // the failed node is in sight
@@ -139,9 +203,22 @@ test('a graph of 1,000 nodes is quick to look at', async (t) => {
   });
   t.diagnostic(`a step while scrolling: ${moved.toFixed(1)} ms`);
   await page.getByRole('button', { name: 'Fit' }).click();
-  await until('all nodes as a few shapes', async () => (await graph.locator('svg > path').count()) > 2 && (await graph.getByRole('link').count()) === 0);
+  await until(
+    'all nodes as a few shapes',
+    async () => (await graph.locator('svg > path').count()) > 2 && (await graph.getByRole('link').count()) === 0,
+  );
   await page.goto(`${fixture.origin}/#/runs/r2?view=graph`);
   await graph.getByRole('link', { name: /^n25 / }).waitFor();
-  assert.ok(await graph.evaluate((g) => document.elementFromPoint(g.getBoundingClientRect().x + 80, g.getBoundingClientRect().y + g.clientHeight / 2)?.closest('a')), 'the graph opens at an empty place');
-  assert.deepEqual(faults.filter((f) => !/404/.test(f)), []);
+  assert.ok(
+    await graph.evaluate((g) =>
+      document
+        .elementFromPoint(g.getBoundingClientRect().x + 80, g.getBoundingClientRect().y + g.clientHeight / 2)
+        ?.closest('a'),
+    ),
+    'the graph opens at an empty place',
+  );
+  assert.deepEqual(
+    faults.filter((f) => !/404/.test(f)),
+    [],
+  );
 });

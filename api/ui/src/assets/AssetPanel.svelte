@@ -9,7 +9,9 @@
   // One asset with its newest events.
   let { name } = $props();
 
-  const live = new Live((signal) => client.exact(`assets/${encodeURIComponent(name)}`, {}, signal), { wakes: (s) => s.runs?.length });
+  const live = new Live((signal) => client.exact(`assets/${encodeURIComponent(name)}`, {}, signal), {
+    wakes: (s) => s.runs?.length,
+  });
   $effect(() => live.start());
   const asset = $derived(live.data);
 </script>
@@ -27,7 +29,9 @@
       <h3>Newest events</h3>
       <dl class="facts">
         {#each asset.newest ?? [] as e (e.number)}
-          <dt>{#if e.task_id}<a href={route.href('tasks', e.task_id)}><Time at={e.at} /></a>{:else}<Time at={e.at} />{/if}</dt>
+          <dt>
+            {#if e.task_id}<a href={route.href('tasks', e.task_id)}><Time at={e.at} /></a>{:else}<Time at={e.at} />{/if}
+          </dt>
           <dd class="mono" style:overflow-wrap="anywhere">{e.extra === undefined ? '' : JSON.stringify(e.extra)}</dd>
         {/each}
       </dl>

@@ -23,22 +23,36 @@
       {#if assets.fault}<p class="fault" role="alert">{assets.fault}</p>{/if}
       {#if assets.data?.items.length}
         <table class="cards">
-          <thead><tr><th>Asset</th><th>Updated</th><th class="n">Events</th><th>Produced by</th><th>Starts</th></tr></thead>
+          <thead>
+            <tr><th>Asset</th><th>Updated</th><th class="n">Events</th><th>Produced by</th><th>Starts</th></tr>
+          </thead>
           <tbody>
             {#each assets.data.items as a (a.name)}
               <tr aria-current={a.name === route.id ? 'true' : undefined}>
                 <td><a class="quiet name" href={route.href('assets', a.name)}>{a.name}</a></td>
-                <td class="soft" data-label="Updated">{#if a.last_at}<Time at={a.last_at} />{:else}Never{/if}</td>
+                <td class="soft" data-label="Updated">
+                  {#if a.last_at}<Time at={a.last_at} />{:else}Never{/if}
+                </td>
                 <td class="n" data-label="Events">{count(a.events)}</td>
                 <td data-label="Produced by"><Steps names={a.made_by} /></td>
-                <td data-label="Starts">{#each a.schedules ?? [] as s, i (s)}{i ? ', ' : ''}<a href={route.href('calendar', s)}>{s}</a>{:else}–{/each}</td>
+                <td data-label="Starts">
+                  {#each a.schedules ?? [] as s, i (s)}{i ? ', ' : ''}<a href={route.href('calendar', s)}>
+                      {s}
+                    </a>{:else}–{/each}
+                </td>
               </tr>
             {/each}
           </tbody>
         </table>
-        {#if assets.data.next_cursor}<p class="soft">These are the first {count(MOST)}. To list all, use <code>windrow asset list</code>.</p>{/if}
+        {#if assets.data.next_cursor}<p class="soft">
+            These are the first {count(MOST)}. To list all, use <code>windrow asset list</code>.
+          </p>{/if}
       {:else if assets.data}
-        <Empty icon={Database} title="No assets yet" text="An asset is data that one workflow produces and others wait for. Name it in the outlets of a step." />
+        <Empty
+          icon={Database}
+          title="No assets yet"
+          text="An asset is data that one workflow produces and others wait for. Name it in the outlets of a step."
+        />
       {:else if !assets.fault}
         <Skeleton rows={8} />
       {/if}

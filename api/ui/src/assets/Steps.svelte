@@ -6,4 +6,6 @@
   let { names = [] } = $props();
 </script>
 
-{#each names as name, i (name)}{i ? ', ' : ''}<a href={route.href('workflows', '', { name: name.split('.')[0] })}>{name}</a>{:else}–{/each}
+{#each names as name, i (name)}{i ? ', ' : ''}<a href={route.href('workflows', '', { name: name.split('.')[0] })}>
+    {name}
+  </a>{:else}–{/each}

@@ -53,7 +53,9 @@
 >
   {#if !bare}<h2>{signal ? `Waits for the signal ${signal}` : (asks.subject ?? 'Waits for approval')}</h2>{/if}
   {#if signal || form}
-    <div><Form bind:this={inputs} schema={form || undefined} initial={asks.default} label={signal ? 'Input' : 'Answer'} /></div>
+    <div>
+      <Form bind:this={inputs} schema={form || undefined} initial={asks.default} label={signal ? 'Input' : 'Answer'} />
+    </div>
   {/if}
   {#if others}
     <p class="soft">Only {asks.assignees.join(', ')} can answer.</p>

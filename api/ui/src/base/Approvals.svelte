@@ -23,7 +23,9 @@
     <li>
       <p>{a.subject || `${a.node} waits for approval`}</p>
       <p class="soft small">
-        <a class="quiet" href={route.href('runs', a.run_id, { node: a.node })}>{a.workflow} · {a.logical_date ? times.runDate(a) : `run ${brief(a.run_id)}`}</a>, asked <Time at={a.since} />{#if a.expires_at}, expires <Time at={a.expires_at} />{/if}
+        <a class="quiet" href={route.href('runs', a.run_id, { node: a.node })}>
+          {a.workflow} · {a.logical_date ? times.runDate(a) : `run ${brief(a.run_id)}`}
+        </a>, asked <Time at={a.since} />{#if a.expires_at}, expires <Time at={a.expires_at} />{/if}
       </p>
       <Answer bare request={a.approval} path={path(a)} ondone={(verb) => done(a, verb)} />
     </li>

@@ -33,13 +33,28 @@
 
   $effect(() => {
     if (!box || !width) return;
-    const look = { width, height, bars, format, slim, zone: times.zone, clock: times.clock, day: times.day, dark: theme.dark, tones: shape.split(',') };
+    const look = {
+      width,
+      height,
+      bars,
+      format,
+      slim,
+      zone: times.zone,
+      clock: times.clock,
+      day: times.day,
+      dark: theme.dark,
+      tones: shape.split(','),
+    };
     const hooks = { point: (i) => (index = i ?? undefined), select: onselect };
     let stopped = false;
     // The library is only loaded with the first chart.
     import('uplot').then(({ default: Plot }) => {
       if (stopped) return;
-      plot = new Plot(options(Plot, box, look, hooks), untrack(() => data), box);
+      plot = new Plot(
+        options(Plot, box, look, hooks),
+        untrack(() => data),
+        box,
+      );
     });
     return () => {
       stopped = true;
@@ -61,12 +76,22 @@
       <span class="legend" class:lines={!bars}>
         {#if index !== undefined && at[index]}<span>{times.at(at[index] * 1000)}</span>{/if}
         {#each series as s (s.name)}
-          <span class="t-{s.tone}"><i class:faint={s.faint}></i>{s.name} <b>{index === undefined ? (s.sum ?? '') : s.values[index] === null ? '–' : format(s.values[index] ?? 0)}</b></span>
+          <span class="t-{s.tone}">
+            <i class:faint={s.faint}></i>{s.name}
+            <b>{index === undefined ? (s.sum ?? '') : s.values[index] === null ? '–' : format(s.values[index] ?? 0)}</b>
+          </span>
         {/each}
       </span>
     </figcaption>
   {/if}
-  <div bind:this={box} bind:clientWidth={width} class="plot" style:height="{height}px" role="img" aria-label={described}></div>
+  <div
+    bind:this={box}
+    bind:clientWidth={width}
+    class="plot"
+    style:height="{height}px"
+    role="img"
+    aria-label={described}
+  ></div>
 </figure>
 
 <style>

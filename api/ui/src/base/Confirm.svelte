@@ -31,7 +31,9 @@
     {#if shown?.command}<Command text={shown.command} />{/if}
     <div class="buttons">
       <button type="button" onclick={() => confirmation.close()}>Cancel</button>
-      <button class={shown?.danger ? 'danger' : 'main'} disabled={confirmation.busy}>{shown?.action ?? 'Continue'}</button>
+      <button class={shown?.danger ? 'danger' : 'main'} disabled={confirmation.busy}>
+        {shown?.action ?? 'Continue'}
+      </button>
     </div>
   </form>
 </Dialog>

@@ -11,8 +11,18 @@
   let whole = $state('');
 
   $effect.pre(() => {
-    texts = Object.fromEntries((fields ?? []).map((f) => [f.name, initial && f.name in initial ? textOf(initial[f.name], f.kind, f.options) : f.text]));
-    whole = initial === undefined ? (schema && 'default' in schema ? JSON.stringify(schema.default) : '') : JSON.stringify(initial);
+    texts = Object.fromEntries(
+      (fields ?? []).map((f) => [
+        f.name,
+        initial && f.name in initial ? textOf(initial[f.name], f.kind, f.options) : f.text,
+      ]),
+    );
+    whole =
+      initial === undefined
+        ? schema && 'default' in schema
+          ? JSON.stringify(schema.default)
+          : ''
+        : JSON.stringify(initial);
   });
 
   export function value() {
@@ -27,20 +37,53 @@
     {@const id = `${own}-${f.name}`}
     {@const about = f.about ? `${id}-about` : undefined}
     <div class="field" class:switch={f.kind === 'switch'}>
-      <label for={id}>{f.label}{#if f.required && f.kind !== 'switch'}<em>required</em>{/if}</label>
+      <label for={id}>
+        {f.label}{#if f.required && f.kind !== 'switch'}<em>required</em>{/if}
+      </label>
       {#if f.kind === 'choice'}
         <select {id} bind:value={texts[f.name]} required={f.required} aria-describedby={about}>
           {#if !f.required || texts[f.name] === ''}<option value="">–</option>{/if}
-          {#each f.options as o, i (i)}<option value={String(i)}>{typeof o === 'string' ? o : JSON.stringify(o)}</option>{/each}
+          {#each f.options as o, i (i)}<option value={String(i)}>
+              {typeof o === 'string' ? o : JSON.stringify(o)}
+            </option>{/each}
         </select>
       {:else if f.kind === 'switch'}
         <input {id} type="checkbox" bind:checked={texts[f.name]} aria-describedby={about} />
       {:else if f.kind === 'number'}
-        <input {id} type="number" placeholder={f.text} step={f.step} min={f.limits.min} max={f.limits.max} value={texts[f.name]} oninput={(e) => (texts[f.name] = e.currentTarget.value)} required={f.required} aria-describedby={about} />
+        <input
+          {id}
+          type="number"
+          placeholder={f.text}
+          step={f.step}
+          min={f.limits.min}
+          max={f.limits.max}
+          value={texts[f.name]}
+          oninput={(e) => (texts[f.name] = e.currentTarget.value)}
+          required={f.required}
+          aria-describedby={about}
+        />
       {:else if f.kind === 'json' || f.long}
-        <textarea {id} class:mono={f.kind === 'json'} rows="3" placeholder={f.kind === 'json' ? 'JSON' : ''} bind:value={texts[f.name]} required={f.required} aria-describedby={about}></textarea>
+        <textarea
+          {id}
+          class:mono={f.kind === 'json'}
+          rows="3"
+          placeholder={f.kind === 'json' ? 'JSON' : ''}
+          bind:value={texts[f.name]}
+          required={f.required}
+          aria-describedby={about}></textarea>
       {:else}
-        <input {id} type={f.input} placeholder={f.input === 'password' ? '' : f.text} autocomplete={f.input === 'password' ? 'new-password' : undefined} bind:value={texts[f.name]} required={f.required} minlength={f.limits.minlength} maxlength={f.limits.maxlength} pattern={f.limits.pattern} aria-describedby={about} />
+        <input
+          {id}
+          type={f.input}
+          placeholder={f.input === 'password' ? '' : f.text}
+          autocomplete={f.input === 'password' ? 'new-password' : undefined}
+          bind:value={texts[f.name]}
+          required={f.required}
+          minlength={f.limits.minlength}
+          maxlength={f.limits.maxlength}
+          pattern={f.limits.pattern}
+          aria-describedby={about}
+        />
       {/if}
       {#if f.about}<small id={about}>{f.about}</small>{/if}
     </div>

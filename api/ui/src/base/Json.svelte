@@ -31,7 +31,10 @@
     </div>
   </details>
 {:else if file}
-  <div>{@render label()}<button class="small" onclick={download}><Download size={14} />{fileName}</button> <span class="size">{bytes(file.content.length)}</span></div>
+  <div>
+    {@render label()}<button class="small" onclick={download}><Download size={14} />{fileName}</button>
+    <span class="size">{bytes(file.content.length)}</span>
+  </div>
 {:else}
   <div>{@render label()}<span class={kind}>{tree ? (list ? '[]' : '{}') : (raw ?? JSON.stringify(value))}</span></div>
 {/if}

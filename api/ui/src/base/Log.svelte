@@ -77,27 +77,51 @@
     {#if attempts > 1}
       <select class="small" aria-label="Attempt" bind:value={attempt}>
         <option value="">{first > 1 ? `Last ${KEPT} attempts` : 'All attempts'}</option>
-        {#each { length: attempts - first + 1 }, i (i)}<option value={String(first + i)}>Attempt {first + i}</option>{/each}
+        {#each { length: attempts - first + 1 }, i (i)}<option value={String(first + i)}>
+            Attempt {first + i}
+          </option>{/each}
       </select>
     {/if}
     {#if text}
       <input class="small" type="search" aria-label="Search the log" placeholder="Search" bind:value={search} />
       {#if live && !attempt}<label class="small"><input type="checkbox" bind:checked={follow} />Follow</label>{/if}
-      <button class="plain icon small" aria-label="Wrap lines" aria-pressed={wrap} title="Wrap lines" onclick={() => (wrap = !wrap)}><Wrap /></button>
-      <button class="plain icon small" aria-label="Download the log" title="Download" onclick={download}><Download /></button>
+      <button
+        class="plain icon small"
+        aria-label="Wrap lines"
+        aria-pressed={wrap}
+        title="Wrap lines"
+        onclick={() => (wrap = !wrap)}
+      >
+        <Wrap />
+      </button>
+      <button class="plain icon small" aria-label="Download the log" title="Download" onclick={download}>
+        <Download />
+      </button>
     {/if}
   </header>
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if text}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text"><LogLines {text} {search} most={SHOWN} /></pre>
-    {#if !contains(text, search)}<p class="soft small">No line{attempt && ` of attempt ${attempt}`} contains “{search}”. {older}</p>{/if}
+    <pre bind:this={box} class:wrap tabindex="0" role="log" aria-label="Log, as text"><LogLines
+        {text}
+        {search}
+        most={SHOWN}
+      /></pre>
+    {#if !contains(text, search)}<p class="soft small">
+        No line{attempt && ` of attempt ${attempt}`} contains “{search}”. {older}
+      </p>{/if}
     {#if shortened(text)}<p class="soft small">The log is over the size limit, so a part can be missing.</p>{/if}
     {#if live && (attempt || !follow)}<p class="soft small">New lines are not read.</p>{/if}
   {:else if attempt && !fault}
     <p class="soft">This attempt has written no log.</p>
   {:else if !fault && (live || text === '')}
-    <p class="soft">{first > 1 ? 'These attempts have written no log. Older ones are not kept.' : live ? 'Nothing written yet.' : 'This task has written no log.'}</p>
+    <p class="soft">
+      {first > 1
+        ? 'These attempts have written no log. Older ones are not kept.'
+        : live
+          ? 'Nothing written yet.'
+          : 'This task has written no log.'}
+    </p>
   {/if}
 </section>
 

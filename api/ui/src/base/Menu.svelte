@@ -34,19 +34,41 @@
 {/snippet}
 
 {#if shown.length && !used}
-  <button type="button" class={look} aria-label={label} aria-haspopup="menu" aria-expanded="false" onclick={use} onkeydown={key}>{@render face()}</button>
+  <button
+    type="button"
+    class={look}
+    aria-label={label}
+    aria-haspopup="menu"
+    aria-expanded="false"
+    onclick={use}
+    onkeydown={key}
+  >
+    {@render face()}
+  </button>
 {:else if shown.length}
   <DropdownMenu.Root bind:open>
     <DropdownMenu.Trigger class={look} aria-label={label}>{@render face()}</DropdownMenu.Trigger>
     <DropdownMenu.Portal>
-      <DropdownMenu.Content class="menu" align={align === 'start' ? 'start' : 'end'} sideOffset={4} collisionPadding={8} preventScroll={false}>
+      <DropdownMenu.Content
+        class="menu"
+        align={align === 'start' ? 'start' : 'end'}
+        sideOffset={4}
+        collisionPadding={8}
+        preventScroll={false}
+      >
         {#each shown as item (item.text)}
           {#if item.href}
             <DropdownMenu.Item>
-              {#snippet child({ props })}<a {...props} class="menu-item" href={item.href}>{@render content(item)}</a>{/snippet}
+              {#snippet child({ props })}<a {...props} class="menu-item" href={item.href}>
+                  {@render content(item)}
+                </a>{/snippet}
             </DropdownMenu.Item>
           {:else}
-            <DropdownMenu.Item class="menu-item {item.danger ? 'bad' : ''}" disabled={item.disabled} onSelect={item.run}>
+            <DropdownMenu.Item
+              class="menu-item {item.danger ? 'bad' : ''}"
+              disabled={item.disabled}
+              onSelect={item.run}
+            >
               {@render content(item)}
             </DropdownMenu.Item>
           {/if}

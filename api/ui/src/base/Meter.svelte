@@ -7,7 +7,17 @@
 
 <span class="meter t-{shown}">
   <span class="text">{text}</span>
-  <span class="bar" role="meter" aria-label={label} aria-valuemin="0" aria-valuemax={max} aria-valuenow={value} aria-valuetext={text}><i style:width="{share * 100}%"></i></span>
+  <span
+    class="bar"
+    role="meter"
+    aria-label={label}
+    aria-valuemin="0"
+    aria-valuemax={max}
+    aria-valuenow={value}
+    aria-valuetext={text}
+  >
+    <i style:width="{share * 100}%"></i>
+  </span>
 </span>
 
 <style>

@@ -1,7 +1,15 @@
 <script>
   // A view with its title and actions. Tabs are links below the title. up is the
   // list that contains the object, as {text, href}.
-  let { title, text = undefined, up = undefined, actions = undefined, tabs = undefined, wide = false, children } = $props();
+  let {
+    title,
+    text = undefined,
+    up = undefined,
+    actions = undefined,
+    tabs = undefined,
+    wide = false,
+    children,
+  } = $props();
 </script>
 
 <svelte:head><title>{title} · Windrow</title></svelte:head>

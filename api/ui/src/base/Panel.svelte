@@ -7,7 +7,12 @@
   let { label, title, subtitle, state = undefined, onclose, actions = undefined, children } = $props();
 
   function key(event) {
-    if (event.key === 'Escape' && !event.defaultPrevented && !document.querySelector('[role=dialog],[role=menu],dialog[open]')) onclose();
+    if (
+      event.key === 'Escape' &&
+      !event.defaultPrevented &&
+      !document.querySelector('[role=dialog],[role=menu],dialog[open]')
+    )
+      onclose();
   }
 </script>
 

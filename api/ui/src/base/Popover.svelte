@@ -15,11 +15,28 @@
   <Popover.Root bind:open>
     <Popover.Trigger class={plain ? 'plain' : ''} aria-label={label}>{@render trigger()}</Popover.Trigger>
     <Popover.Portal>
-      <Popover.Content class="menu popover" align={align === 'start' ? 'start' : 'end'} sideOffset={6} collisionPadding={8} aria-label={label}>{@render children()}</Popover.Content>
+      <Popover.Content
+        class="menu popover"
+        align={align === 'start' ? 'start' : 'end'}
+        sideOffset={6}
+        collisionPadding={8}
+        aria-label={label}
+      >
+        {@render children()}
+      </Popover.Content>
     </Popover.Portal>
   </Popover.Root>
 {:else}
-  <button type="button" class:plain aria-label={label} aria-haspopup="dialog" aria-expanded="false" onclick={() => (open = true)}>{@render trigger()}</button>
+  <button
+    type="button"
+    class:plain
+    aria-label={label}
+    aria-haspopup="dialog"
+    aria-expanded="false"
+    onclick={() => (open = true)}
+  >
+    {@render trigger()}
+  </button>
 {/if}
 
 <style>

@@ -6,8 +6,18 @@
   const members = $derived(value && typeof value === 'object' && !Array.isArray(value) ? value : {});
   const done = $derived(members.done ?? members.current);
   const bar = $derived(typeof done === 'number' && members.total > 0);
-  const words = $derived([members.state, members.note, members.message].filter((w) => typeof w === 'string' && w).join(' · '));
-  const text = $derived(words || bar ? words : typeof value === 'string' ? value : typeof done === 'number' ? String(done) : JSON.stringify(value));
+  const words = $derived(
+    [members.state, members.note, members.message].filter((w) => typeof w === 'string' && w).join(' · '),
+  );
+  const text = $derived(
+    words || bar
+      ? words
+      : typeof value === 'string'
+        ? value
+        : typeof done === 'number'
+          ? String(done)
+          : JSON.stringify(value),
+  );
 </script>
 
 <div role="group" aria-label="Progress">

@@ -7,7 +7,9 @@
 
 <section aria-labelledby="{own}-title">
   <header>
-    <h2 id="{own}-title">{#if href}<a class="quiet" {href}>{title}</a>{:else}{title}{/if}{#if count}<span>{count}</span>{/if}</h2>
+    <h2 id="{own}-title">
+      {#if href}<a class="quiet" {href}>{title}</a>{:else}{title}{/if}{#if count}<span>{count}</span>{/if}
+    </h2>
     {@render actions?.()}
   </header>
   {@render children()}

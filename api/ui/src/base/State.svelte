@@ -8,7 +8,9 @@
   const hollow = $derived(tone(state) === 'waiting' || state === 'upstream_failed');
 </script>
 
-<span class="state t-{tone(state)}" class:badge class:strong={state !== 'upstream_failed'}><i class:hollow class:moves={tone(state) === 'running'}></i>{text}</span>
+<span class="state t-{tone(state)}" class:badge class:strong={state !== 'upstream_failed'}>
+  <i class:hollow class:moves={tone(state) === 'running'}></i>{text}
+</span>
 
 <style>
   .state {

@@ -29,7 +29,10 @@
   {:else}
     <h1>{client.token ? 'This token is not valid' : 'Enter your access token'}</h1>
   {/if}
-  <p class="soft">You find the administrator's token in the data directory of the first server. This tab keeps the token until you close it.</p>
+  <p class="soft">
+    You find the administrator's token in the data directory of the first server. This tab keeps the token until you
+    close it.
+  </p>
   <div>
     <!-- svelte-ignore a11y_autofocus -->
     <input type="password" aria-label="Token" bind:value={token} autocomplete="off" required autofocus={!provider} />

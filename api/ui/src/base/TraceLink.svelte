@@ -9,7 +9,11 @@
 {#if of.trace_id}
   <dt>Trace ID</dt>
   <dd>
-    {#if of.trace_url}<a class="mono" href={of.trace_url} target="_blank" rel="noreferrer">{of.trace_id}</a>{:else}<span class="mono">{of.trace_id}</span>{/if}
+    {#if of.trace_url}<a class="mono" href={of.trace_url} target="_blank" rel="noreferrer">{of.trace_id}</a>{:else}<span
+        class="mono"
+      >
+        {of.trace_id}
+      </span>{/if}
     <Copy text={of.trace_id} label="Copy the trace ID" />
   </dd>
 {/if}

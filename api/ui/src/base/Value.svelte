@@ -14,7 +14,9 @@
 
   const whole = $derived(text ?? JSON.stringify(value, null, 2) ?? '');
   const short = () => whole.length <= SHOWN || JSON.stringify(value, (_, v) => (fileOf(v) ? '' : v)).length <= SHOWN;
-  const folds = $derived(text === undefined && value !== null && (typeof value === 'object' ? short() : Boolean(fileOf(value))));
+  const folds = $derived(
+    text === undefined && value !== null && (typeof value === 'object' ? short() : Boolean(fileOf(value))),
+  );
   const shown = $derived(all ? whole : whole.slice(0, SHOWN));
 </script>
 
@@ -28,7 +30,9 @@
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <pre class:lines={!wrap} tabindex="0" role="region" aria-label="{label}, as text">{shown}</pre>
       {#if shown.length < whole.length}
-        <button class="small" onclick={() => (all = true)}>Show all {whole.length.toLocaleString('en-US')} characters</button>
+        <button class="small" onclick={() => (all = true)}>
+          Show all {whole.length.toLocaleString('en-US')} characters
+        </button>
       {/if}
     {/if}
   </details>

@@ -7,7 +7,10 @@ const EDGE = 20;
 
 // All charts of a page show the same time below the pointer. A selection belongs
 // to one chart.
-const POINTER = { key: 'time', filters: { pub: (type) => type === 'mousemove' || type === 'mouseleave', sub: () => true } };
+const POINTER = {
+  key: 'time',
+  filters: { pub: (type) => type === 'mousemove' || type === 'mouseleave', sub: () => true },
+};
 
 // A canvas cannot read CSS variables, so their values are read from an element.
 function colourOf(box, name) {
@@ -33,11 +36,31 @@ export function options(Plot, box, look, hooks) {
     padding: [look.slim ? 2 : 6, look.slim ? 2 : 12, 0, 0],
     legend: { show: false },
     tzDate: look.zone ? (seconds) => Plot.tzDate(new Date(seconds * 1000), look.zone) : undefined,
-    cursor: { y: false, points: { show: false }, sync: POINTER, drag: { x: Boolean(hooks.select), y: false, setScale: false } },
-    scales: { x: { time: true, range: (plot, min, max) => [min, look.bars ? max + width(plot.data[0]) : max] }, y: { range: (_, __, max) => [0, top(max)] } },
+    cursor: {
+      y: false,
+      points: { show: false },
+      sync: POINTER,
+      drag: { x: Boolean(hooks.select), y: false, setScale: false },
+    },
+    scales: {
+      x: { time: true, range: (plot, min, max) => [min, look.bars ? max + width(plot.data[0]) : max] },
+      y: { range: (_, __, max) => [0, top(max)] },
+    },
     axes: [
-      { ...axis, grid: { show: false }, space: 64, values: (plot, splits, _, __, step) => splits.map((s) => (fits(plot, s) ? tick(s, step, look) : '')) },
-      { ...axis, show: !look.slim, size: room, space: 32, grid: { stroke: colour('line-soft'), width: 1 }, values: (_, splits) => splits.map((s) => (s ? look.format(s) : '0')) },
+      {
+        ...axis,
+        grid: { show: false },
+        space: 64,
+        values: (plot, splits, _, __, step) => splits.map((s) => (fits(plot, s) ? tick(s, step, look) : '')),
+      },
+      {
+        ...axis,
+        show: !look.slim,
+        size: room,
+        space: 32,
+        grid: { stroke: colour('line-soft'), width: 1 },
+        values: (_, splits) => splits.map((s) => (s ? look.format(s) : '0')),
+      },
     ],
     series: [{}, ...look.tones.map((tone) => (look.bars ? bar(Plot, colour, tone) : line(colour, tone)))],
     hooks: {
@@ -54,12 +77,18 @@ const bar = (Plot, colour, tone) => ({
   points: { show: false },
 });
 
-const line = (colour, tone) => ({ stroke: colour(tone), width: 1.5, points: { show: true, filter: alone, size: 4, width: 0, fill: colour(tone) } });
+const line = (colour, tone) => ({
+  stroke: colour(tone),
+  width: 1.5,
+  points: { show: true, filter: alone, size: 4, width: 0, fill: colour(tone) },
+});
 
 // A value without neighbours has no line, so it needs a point.
 function alone(plot, series) {
   const values = plot.data[series];
-  return values.flatMap((v, i) => (v !== null && (values[i - 1] ?? null) === null && (values[i + 1] ?? null) === null ? [i] : []));
+  return values.flatMap((v, i) =>
+    v !== null && (values[i - 1] ?? null) === null && (values[i + 1] ?? null) === null ? [i] : [],
+  );
 }
 
 // A label that is cut would show another number.
@@ -79,7 +108,12 @@ const top = (max) => (max > 0 ? max * 1.08 : 1);
 
 function tick(seconds, step, { clock, day }) {
   const time = clock(seconds * 1000);
-  return step >= DAY || time === '00:00' ? day(seconds * 1000).split(' ').slice(1).join(' ') : time;
+  return step >= DAY || time === '00:00'
+    ? day(seconds * 1000)
+        .split(' ')
+        .slice(1)
+        .join(' ')
+    : time;
 }
 
 function choose(plot, select) {

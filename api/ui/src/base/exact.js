@@ -11,16 +11,32 @@ export const exactly = (text) =>
   });
 
 // The fields of the API that hold values of users. The web UI computes with the numbers in all others.
-const VALUES = new Set(['args', 'default', 'extra', 'form', 'headers', 'input', 'kwargs', 'over', 'params', 'result', 'value']);
+const VALUES = new Set([
+  'args',
+  'default',
+  'extra',
+  'form',
+  'headers',
+  'input',
+  'kwargs',
+  'over',
+  'params',
+  'result',
+  'value',
+]);
 const NUMBERS = /(?<=[\s[:,])-?\d[\d.eE+-]*(?=[\s,\]}])/g;
 
 function withDoubles(value, field) {
   if (JSON.isRawJSON(value)) return /^-?\d{16,}$/.test(value.rawJSON) ? value : Number(value.rawJSON);
   if (value === null || typeof value !== 'object') return value;
   // The keys of tasks are names of steps.
-  for (const key of Object.keys(value)) if (field === 'tasks' || !VALUES.has(key)) value[key] = withDoubles(value[key], field === 'tasks' ? '' : key);
+  for (const key of Object.keys(value))
+    if (field === 'tasks' || !VALUES.has(key)) value[key] = withDoubles(value[key], field === 'tasks' ? '' : key);
   return value;
 }
 
 /** parse reads a response. In values of users, a number such as 1.10 becomes JSON.rawJSON. Most responses have none, and are parsed faster. */
-export const parse = (text) => (JSON.rawJSON && text.match(NUMBERS)?.some((n) => String(Number(n)) !== n) ? withDoubles(exactly(text)) : JSON.parse(text));
+export const parse = (text) =>
+  JSON.rawJSON && text.match(NUMBERS)?.some((n) => String(Number(n)) !== n)
+    ? withDoubles(exactly(text))
+    : JSON.parse(text);

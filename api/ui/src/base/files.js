@@ -1,7 +1,15 @@
 // Files that tasks return as base64, and downloads.
 
 // The first characters of files in base64, with their extensions.
-const STARTS = { UEsDB: 'zip', JVBERi: 'pdf', iVBORw0KGgo: 'png', '/9j/': 'jpg', R0lGOD: 'gif', H4sI: 'gz', UEFSM: 'parquet' };
+const STARTS = {
+  UEsDB: 'zip',
+  JVBERi: 'pdf',
+  iVBORw0KGgo: 'png',
+  '/9j/': 'jpg',
+  R0lGOD: 'gif',
+  H4sI: 'gz',
+  UEFSM: 'parquet',
+};
 // Office documents are zip files with these folders.
 const FOLDERS = { 'xl/workbook': 'xlsx', 'word/document': 'docx', 'ppt/presentation': 'pptx' };
 // Shorter texts are shown as they are: a known start can be a coincidence, and other ones can be keys or hashes.
@@ -17,7 +25,8 @@ function isText(content) {
 
 /** fileOf returns {extension, content} if a value is a file in base64. content has one character for each byte. */
 export function fileOf(value) {
-  if (typeof value !== 'string' || value.length < TEXT || value.length % 4 || /[^A-Za-z0-9+/=]/.test(value)) return undefined;
+  if (typeof value !== 'string' || value.length < TEXT || value.length % 4 || /[^A-Za-z0-9+/=]/.test(value))
+    return undefined;
   const kind = Object.entries(STARTS).find(([start]) => value.startsWith(start))?.[1];
   try {
     const content = atob(value);

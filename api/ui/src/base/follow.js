@@ -11,7 +11,11 @@ export async function follow(id, signal, { text, progress, lost }) {
   for (let wait = 250; ; wait = Math.min(wait * 2, 5000)) {
     try {
       const headers = { Accept: 'text/event-stream', ...(last && { 'Last-Event-ID': last }) };
-      const answer = await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, { query: { follow: true }, headers, signal });
+      const answer = await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, {
+        query: { follow: true },
+        headers,
+        signal,
+      });
       lost('');
       for await (const m of sse(answer.body)) {
         if (signal.aborted) return;

@@ -4,7 +4,18 @@ import { cronText } from './cron.js';
 
 export { ended, runEnded, running } from './states.js';
 
-export const STATES = ['pending', 'received', 'started', 'deferred', 'retry', 'success', 'failure', 'revoked', 'skipped', 'upstream_failed'];
+export const STATES = [
+  'pending',
+  'received',
+  'started',
+  'deferred',
+  'retry',
+  'success',
+  'failure',
+  'revoked',
+  'skipped',
+  'upstream_failed',
+];
 
 export const RUN_STATES = ['queued', 'running', 'success', 'failed', 'cancelled'];
 export const KINDS = ['workflow', 'task', 'chain', 'group', 'chord', 'map', 'starmap', 'chunks'];

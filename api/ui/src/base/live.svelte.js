@@ -41,7 +41,8 @@ export class Live {
     this.#abort = new AbortController();
     this.loading = true;
     this.#load(this.#abort.signal);
-    const off = this.#wakes && changes.on({ events: (list) => list.some(this.#wakes) && this.touch(), reset: this.touch });
+    const off =
+      this.#wakes && changes.on({ events: (list) => list.some(this.#wakes) && this.touch(), reset: this.touch });
     return () => {
       off?.();
       clearTimeout(this.#timer);

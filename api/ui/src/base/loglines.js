@@ -24,7 +24,7 @@ export function lines(log, search = '', most = Infinity) {
   if (all.at(-1) === '') all.pop();
   const found = all.filter((text) => contains(text, search));
   let first = found.length;
-  for (let size = 0; first > 0 && size < most; ) size += found[--first].length + 1;
+  for (let size = 0; first > 0 && size < most;) size += found[--first].length + 1;
   const levelOf = (text) => LEVELS.find(([pattern]) => pattern.test(text.slice(0, START)))?.[1] ?? '';
   const shown = found.slice(first).map((text, i) => ({ number: first + i, text, level: levelOf(text) }));
   const notice = `[Not shown: the first ${first} of ${found.length} ${search ? 'matching ' : ''}lines. Search and Download include them.]`;

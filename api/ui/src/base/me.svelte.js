@@ -8,7 +8,9 @@ export const me = new Live((signal) => client.get('whoami', {}, signal), { every
 
 /** rolesOf lists roles with their namespaces. */
 export function rolesOf(identity) {
-  return identity.roles.map(({ role, namespaces }) => (namespaces[0] === '*' ? role : `${role} in ${namespaces.join(', ')}`));
+  return identity.roles.map(({ role, namespaces }) =>
+    namespaces[0] === '*' ? role : `${role} in ${namespaces.join(', ')}`,
+  );
 }
 
 /** userOf returns the name under which somebody answers approvals. */

@@ -2,7 +2,8 @@
 // A value without a suitable kind of field is edited as JSON.
 import { exactly } from './exact.js';
 
-const pick = (s) => (s.format === 'decimal' || s.format === 'timedelta' ? 'string' : [s.type].flat().find((t) => t && t !== 'null'));
+const pick = (s) =>
+  s.format === 'decimal' || s.format === 'timedelta' ? 'string' : [s.type].flat().find((t) => t && t !== 'null');
 
 /**
  * fieldsOf returns the fields of a schema, or undefined if it is not an object
@@ -14,7 +15,9 @@ export function fieldsOf(schema) {
   return members.map(([name, s]) => {
     // A checkbox would turn null into false.
     const options = s.enum ?? (pick(s) === 'boolean' && s.default === null ? [null, true, false] : undefined);
-    const kind = options ? 'choice' : { integer: 'number', number: 'number', boolean: 'switch', string: 'text' }[pick(s)] ?? 'json';
+    const kind = options
+      ? 'choice'
+      : ({ integer: 'number', number: 'number', boolean: 'switch', string: 'text' }[pick(s)] ?? 'json');
     return {
       name,
       kind,
@@ -25,7 +28,13 @@ export function fieldsOf(schema) {
       seconds: s.format === 'timedelta',
       long: s.format === 'textarea' || s.maxLength > 200,
       input: { date: 'date', email: 'email', uri: 'url', time: 'time', password: 'password' }[s.format] ?? 'text',
-      limits: { min: s.minimum?.rawJSON ?? s.minimum, max: s.maximum?.rawJSON ?? s.maximum, minlength: s.minLength, maxlength: s.maxLength, pattern: s.pattern && `.*(?:${s.pattern}).*` },
+      limits: {
+        min: s.minimum?.rawJSON ?? s.minimum,
+        max: s.maximum?.rawJSON ?? s.maximum,
+        minlength: s.minLength,
+        maxlength: s.maxLength,
+        pattern: s.pattern && `.*(?:${s.pattern}).*`,
+      },
       step: pick(s) === 'integer' ? 1 : 'any',
       text: textOf(s.default, kind, options),
     };
@@ -52,7 +61,11 @@ export function valueOf(field, text) {
   if (text === '' || text === null || text === undefined) return undefined;
   if (field.kind === 'choice') return field.options[text];
   // Unlike JSON, a field accepts 007 and .5.
-  if (field.kind === 'number' || (field.seconds && /^[\d.]+$/.test(text))) return json(field.label, text.replace(/^(-?)0*(?=\d)/, '$1').replace(/^(-?)\./, (_, sign) => `${sign}0.`));
+  if (field.kind === 'number' || (field.seconds && /^[\d.]+$/.test(text)))
+    return json(
+      field.label,
+      text.replace(/^(-?)0*(?=\d)/, '$1').replace(/^(-?)\./, (_, sign) => `${sign}0.`),
+    );
   return field.kind === 'json' ? json(field.label, text) : text;
 }
 

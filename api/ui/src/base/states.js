@@ -70,10 +70,14 @@ export function shownState(t) {
 export const retried = (t) => Boolean(t.retried_as);
 
 /** handled returns the prefix for the error of a task that needs no more attention. */
-export const handled = (task) => (retried(task) ? (task.run_id ? 'Retried or marked · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : '');
+export const handled = (task) =>
+  retried(task) ? (task.run_id ? 'Retried or marked · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : '';
 
 /** codeless reports whether a task is a step that runs nothing in a sandbox, such as a map. */
 export const codeless = (t) => t.module === 'windrow' && !t.version;
 
 /** counted is false for a step without code that has succeeded, or only repeats the failure of an item. */
-export const counted = (t) => !codeless(t) || !['success', 'failure'].includes(t.state) || (t.state === 'failure' && t.error?.type !== 'dependency');
+export const counted = (t) =>
+  !codeless(t) ||
+  !['success', 'failure'].includes(t.state) ||
+  (t.state === 'failure' && t.error?.type !== 'dependency');

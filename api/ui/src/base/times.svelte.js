@@ -52,7 +52,11 @@ class Times {
   /** fix sets a range between two times in milliseconds. Its label and the statistics have whole minutes. */
   fix(from, to) {
     [from, to] = [Math.floor(from / MINUTE) * MINUTE, Math.ceil(to / MINUTE) * MINUTE];
-    route.go(route.section, route.id, { range: '', since: new Date(from).toISOString(), until: new Date(to).toISOString() });
+    route.go(route.section, route.id, {
+      range: '',
+      since: new Date(from).toISOString(),
+      until: new Date(to).toISOString(),
+    });
   }
 
   useZone(zone) {
@@ -116,7 +120,15 @@ const FORMATS = {
   day: { weekday: 'short', day: 'numeric', month: 'short' },
   date: { day: 'numeric', month: 'short' },
   numbers: { day: '2-digit', month: '2-digit', year: 'numeric' },
-  exact: { weekday: 'short', day: 'numeric', month: 'short', year: 'numeric', ...CLOCK, second: '2-digit', timeZoneName: 'short' },
+  exact: {
+    weekday: 'short',
+    day: 'numeric',
+    month: 'short',
+    year: 'numeric',
+    ...CLOCK,
+    second: '2-digit',
+    timeZoneName: 'short',
+  },
 };
 
 const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
@@ -150,7 +162,14 @@ export function inZone(zone) {
   const [clock, exact] = ['clock', 'exact'].map((name) => (time) => format(name, time));
   const day = (time) => format('day', time).replaceAll(',', '');
   const date = (time) => `${day(time)}, ${clock(time)} ${exact(time).split(' ').at(-1)}`;
-  return { name: zone || 'UTC', clock, exact, day, date, iso: (time) => format('numbers', time).split('/').reverse().join('-') };
+  return {
+    name: zone || 'UTC',
+    clock,
+    exact,
+    day,
+    date,
+    iso: (time) => format('numbers', time).split('/').reverse().join('-'),
+  };
 }
 
 export const times = new Times();

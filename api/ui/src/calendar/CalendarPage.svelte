@@ -34,7 +34,9 @@
     },
     { every: 15_000, wakes: (s) => s.runs?.length },
   );
-  const delayed = new Live((signal) => client.get('tasks', { state: 'pending,retry', limit: PAGE }, signal), { every: 15_000 });
+  const delayed = new Live((signal) => client.get('tasks', { state: 'pending,retry', limit: PAGE }, signal), {
+    every: 15_000,
+  });
   $effect(() => {
     const stops = [schedules, runs, delayed].map((l) => l.start());
     return () => stops.forEach((stop) => stop());
@@ -46,9 +48,16 @@
   const start = $derived(times.now - DAY);
   const end = $derived(times.now + DAY);
   const later = $derived((delayed.data?.items ?? []).filter((t) => t.ready_at && Date.parse(t.ready_at) > times.now));
-  const heaps = (state) => heapsOf(later.filter((t) => (t.state === 'retry') === (state === 'retry')).map((t) => Date.parse(t.ready_at)), start, end);
+  const heaps = (state) =>
+    heapsOf(
+      later.filter((t) => (t.state === 'retry') === (state === 'retry')).map((t) => Date.parse(t.ready_at)),
+      start,
+      end,
+    );
   const soonest = (s) => (s.paused || !s.next_fires?.length ? Infinity : Date.parse(s.next_fires[0]));
-  const sorted = $derived((schedules.data ?? []).toSorted((a, b) => soonest(a) - soonest(b) || a.name.localeCompare(b.name)));
+  const sorted = $derived(
+    (schedules.data ?? []).toSorted((a, b) => soonest(a) - soonest(b) || a.name.localeCompare(b.name)),
+  );
   const chosen = $derived(route.id && sorted.find((s) => s.name === route.id));
 </script>
 
@@ -58,9 +67,21 @@
       {#snippet actions()}<button class="main" onclick={() => dialog.ask()}><Plus />New schedule</button>{/snippet}
       {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
       {#if sorted.length}
-        <Lanes {sorted} runs={runs.data?.items ?? []} {start} {end} heaps={{ Delayed: heaps('pending'), Retries: heaps('retry') }} ondone={schedules.refresh} onedit={(s) => dialog.ask(s)} />
-        {#if runs.data?.partial}<p class="soft">There are too many runs in these 24 hours, so the older ones are missing here.</p>{/if}
-        {#if delayed.data?.next_cursor}<p class="soft">Delayed tasks and retries are counted only among the newest waiting tasks.</p>{/if}
+        <Lanes
+          {sorted}
+          runs={runs.data?.items ?? []}
+          {start}
+          {end}
+          heaps={{ Delayed: heaps('pending'), Retries: heaps('retry') }}
+          ondone={schedules.refresh}
+          onedit={(s) => dialog.ask(s)}
+        />
+        {#if runs.data?.partial}<p class="soft">
+            There are too many runs in these 24 hours, so the older ones are missing here.
+          </p>{/if}
+        {#if delayed.data?.next_cursor}<p class="soft">
+            Delayed tasks and retries are counted only among the newest waiting tasks.
+          </p>{/if}
       {:else if schedules.data}
         <Empty icon={Icon} title="No schedules yet" text="A schedule starts a task or a workflow at certain times.">
           <button class="main" onclick={() => dialog.ask()}><Plus />New schedule</button>
@@ -72,7 +93,13 @@
     </Page>
   </div>
   {#if chosen}
-    {#key chosen.name}<SchedulePanel schedule={chosen} text={when(chosen.definition)} ondone={schedules.refresh} onedit={() => dialog.ask(chosen)} onclose={() => route.go('calendar')} />{/key}
+    {#key chosen.name}<SchedulePanel
+        schedule={chosen}
+        text={when(chosen.definition)}
+        ondone={schedules.refresh}
+        onedit={() => dialog.ask(chosen)}
+        onclose={() => route.go('calendar')}
+      />{/key}
   {/if}
 </div>
 <ScheduleDialog bind:this={dialog} ondone={schedules.refresh} />

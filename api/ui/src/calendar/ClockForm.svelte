@@ -6,7 +6,12 @@
   const own = $props.id();
 
   const ZONES = Intl.supportedValuesOf?.('timeZone') ?? [];
-  const OVERLAPS = { '': 'Start another one', skip: 'Skip the new one', buffer: 'Wait for the earlier one', cancel: 'Cancel the earlier one' };
+  const OVERLAPS = {
+    '': 'Start another one',
+    skip: 'Skip the new one',
+    buffer: 'Wait for the earlier one',
+    cancel: 'Cancel the earlier one',
+  };
 </script>
 
 <div class="clock">
@@ -19,27 +24,60 @@
         {#if texts.kind === 'other'}<option value="other">As defined in code</option>{/if}
       </select>
       {#if texts.kind === 'cron'}
-        <input class="mono" aria-label="Cron expression" placeholder="0 2 * * *" bind:value={texts.cron} required spellcheck="false" autocomplete="off" />
+        <input
+          class="mono"
+          aria-label="Cron expression"
+          placeholder="0 2 * * *"
+          bind:value={texts.cron}
+          required
+          spellcheck="false"
+          autocomplete="off"
+        />
       {:else if texts.kind === 'every'}
-        <input aria-label="Interval" placeholder="15m" bind:value={texts.every} required pattern="[0-9.]+(ms|s|m|h|d)?([0-9.]+(s|m|h))*" autocomplete="off" />
+        <input
+          aria-label="Interval"
+          placeholder="15m"
+          bind:value={texts.every}
+          required
+          pattern="[0-9.]+(ms|s|m|h|d)?([0-9.]+(s|m|h))*"
+          autocomplete="off"
+        />
       {/if}
     </div>
     {#if texts.kind === 'cron'}
       <div class="buttons">
-        {#each CLOCKS as [text, cron] (cron)}<button type="button" class="small" aria-pressed={texts.cron === cron} onclick={() => (texts.cron = cron)}>{text}</button>{/each}
+        {#each CLOCKS as [text, cron] (cron)}<button
+            type="button"
+            class="small"
+            aria-pressed={texts.cron === cron}
+            onclick={() => (texts.cron = cron)}
+          >
+            {text}
+          </button>{/each}
       </div>
     {/if}
   </div>
   {#if texts.kind === 'cron'}
     <div class="field">
       <label for="{own}-zone">Time zone</label>
-      <input id="{own}-zone" list="{own}-zones" placeholder="UTC" bind:value={texts.timezone} spellcheck="false" autocomplete="off" />
-      <datalist id="{own}-zones">{#each ZONES as z (z)}<option value={z}></option>{/each}</datalist>
+      <input
+        id="{own}-zone"
+        list="{own}-zones"
+        placeholder="UTC"
+        bind:value={texts.timezone}
+        spellcheck="false"
+        autocomplete="off"
+      />
+      <datalist id="{own}-zones">
+        {#each ZONES as z (z)}<option value={z}></option>{/each}
+      </datalist>
     </div>
   {/if}
   <div class="field">
     <label for="{own}-overlap">If the earlier run is still running</label>
-    <select id="{own}-overlap" bind:value={texts.overlap}>{#each Object.entries(OVERLAPS) as [value, text] (value)}<option {value}>{text}</option>{/each}</select>
+    <select id="{own}-overlap" bind:value={texts.overlap}>
+      {#each Object.entries(OVERLAPS) as [value, text] (value)}<option {value}>{text}</option>{/each}
+    </select>
   </div>
 </div>
 

@@ -37,8 +37,18 @@
   const free = (x) => Math.abs(x - 0.5) * width > LABEL * 0.8;
   const tall = (heap, list) => Math.max(12, (heap.count / Math.max(...list.map((h) => h.count))) * 100);
 
-  const text = (m) => [times.at(m.run.created_at), label(m.run.state), m.run.finished_at && span(took(m.run)), m.count > 1 && `the worst of ${many(m.count, 'run')}`, m.run.error?.message].filter(Boolean).join(', ');
-  const summary = (s, own = []) => `${s.name}: ${many(own.length, 'run')} in the last 24 hours, ${own.filter((r) => r.state === 'failed').length} failed`;
+  const text = (m) =>
+    [
+      times.at(m.run.created_at),
+      label(m.run.state),
+      m.run.finished_at && span(took(m.run)),
+      m.count > 1 && `the worst of ${many(m.count, 'run')}`,
+      m.run.error?.message,
+    ]
+      .filter(Boolean)
+      .join(', ');
+  const summary = (s, own = []) =>
+    `${s.name}: ${many(own.length, 'run')} in the last 24 hours, ${own.filter((r) => r.state === 'failed').length} failed`;
 
   // The marks are too small for links of their own. The schedule's panel has a
   // link for each run.
@@ -51,7 +61,9 @@
 <div class="lanes">
   <div class="axis" aria-hidden="true">
     <div class="scale" bind:clientWidth={width}>
-      {#each ticks as { t, x } (t)}{#if free(x)}<span style:left={percent(x)}>{times.clock(t) === '00:00' ? times.day(t).split(' ').slice(0, 2).join(' ') : times.clock(t)}</span>{/if}{/each}
+      {#each ticks as { t, x } (t)}{#if free(x)}<span style:left={percent(x)}>
+            {times.clock(t) === '00:00' ? times.day(t).split(' ').slice(0, 2).join(' ') : times.clock(t)}
+          </span>{/if}{/each}
       <b>Now</b>
     </div>
   </div>
@@ -64,23 +76,57 @@
       {@const marks = marksOf(byName.get(s.name) ?? [], start, end)}
       {@const { next, on } = timesOf(s, start, end)}
       <li class:paused={s.paused} aria-current={s.name === route.id ? 'true' : undefined}>
-        <span class="name"><a class="quiet cut" href={route.href('calendar', s.name)}>{s.name}</a>{#if s.paused}<span class="tag">Paused</span>{/if}{#if s.missed}<span class="tag t-retry" title="Ticks that were missed while the cluster was down">{count(s.missed)} missed</span>{/if}{#if s.last_error}<span class="tag t-failure" title={s.last_error}>Cannot start</span>{/if}</span>
+        <span class="name">
+          <a class="quiet cut" href={route.href('calendar', s.name)}>{s.name}</a>{#if s.paused}<span class="tag">
+              Paused
+            </span>{/if}{#if s.missed}<span
+              class="tag t-retry"
+              title="Ticks that were missed while the cluster was down"
+            >
+              {count(s.missed)} missed
+            </span>{/if}{#if s.last_error}<span class="tag t-failure" title={s.last_error}>Cannot start</span>{/if}
+        </span>
         <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
         <span class="line" role="img" aria-label={summary(s, byName.get(s.name))} onclick={open}>
-          {#each marks as m (m.run.id)}<i class="run t-{tone(m.state)}" data-run={m.run.id} title={text(m)} style:left={percent(m.at)} style:width="max(7px, {percent(m.to - m.at)})"></i>{/each}
+          {#each marks as m (m.run.id)}<i
+              class="run t-{tone(m.state)}"
+              data-run={m.run.id}
+              title={text(m)}
+              style:left={percent(m.at)}
+              style:width="max(7px, {percent(m.to - m.at)})"
+            ></i>{/each}
           {#each next as n (n.time)}<i class="next" title={times.at(n.time)} style:left={percent(n.at)}></i>{/each}
           {#if on}<i class="on" title="and so on" style:left="calc({percent(next.at(-1).at)} + 9px)"></i>{/if}
         </span>
-        <span class="soon soft">{#if s.next_fires?.length && !s.paused}<Time at={s.next_fires[0]} />{:else}–{/if}</span>
+        <span class="soon soft">
+          {#if s.next_fires?.length && !s.paused}<Time at={s.next_fires[0]} />{:else}–{/if}
+        </span>
         <Menu label="Actions of {s.name}" items={scheduleActions(s, ondone, onedit)} />
       </li>
     {/each}
     {#each Object.entries(heaps) as [name, list] (name)}
       {#if list.length}
         <li>
-          <span class="name"><a class="quiet" href={route.href('tasks', '', { state: name === 'Retries' ? 'retry' : 'pending' })}>{name === 'Retries' ? 'Retries' : 'Delayed tasks'}</a></span>
-          <span class="line" role="img" aria-label="{name}: {many(list.reduce((n, h) => n + h.count, 0), 'task')} in the next 24 hours">
-            {#each list as h (h.at)}<i class="heap t-{name === 'Retries' ? 'retry' : 'waiting'}" title="{many(h.count, 'task')}, {times.at(h.time)}" style:left={percent(h.at)} style:width="calc({percent(h.width)} - 2px)" style:height="{tall(h, list)}%"></i>{/each}
+          <span class="name">
+            <a class="quiet" href={route.href('tasks', '', { state: name === 'Retries' ? 'retry' : 'pending' })}>
+              {name === 'Retries' ? 'Retries' : 'Delayed tasks'}
+            </a>
+          </span>
+          <span
+            class="line"
+            role="img"
+            aria-label="{name}: {many(
+              list.reduce((n, h) => n + h.count, 0),
+              'task',
+            )} in the next 24 hours"
+          >
+            {#each list as h (h.at)}<i
+                class="heap t-{name === 'Retries' ? 'retry' : 'waiting'}"
+                title="{many(h.count, 'task')}, {times.at(h.time)}"
+                style:left={percent(h.at)}
+                style:width="calc({percent(h.width)} - 2px)"
+                style:height="{tall(h, list)}%"
+              ></i>{/each}
           </span>
           <span class="soon soft">{count(list.reduce((n, h) => n + h.count, 0))} in 24 h</span>
           <span></span>

@@ -15,7 +15,13 @@
     const abort = new AbortController();
     const timer = setTimeout(async () => {
       try {
-        const answer = await client.fetch(path, { method: 'PUT', query: { dry_run: 'true' }, headers: { 'Content-Type': 'application/json' }, body, signal: abort.signal });
+        const answer = await client.fetch(path, {
+          method: 'PUT',
+          query: { dry_run: 'true' },
+          headers: { 'Content-Type': 'application/json' },
+          body,
+          signal: abort.signal,
+        });
         [next, fault] = [(await answer.json()).next_fires ?? [], ''];
       } catch (f) {
         if (!abort.signal.aborted) [next, fault] = [undefined, f.message];
@@ -34,7 +40,11 @@
     <p class="fault" role="alert">{fault}</p>
   {:else if next}
     <ol>
-      {#each next as t (t)}<li><span>{times.date(t)}</span><span class="soft">{times.ago(t)}</span></li>{:else}<li class="soft">No further time is known.</li>{/each}
+      {#each next as t (t)}<li><span>{times.date(t)}</span><span class="soft">{times.ago(t)}</span></li>{:else}<li
+          class="soft"
+        >
+          No further time is known.
+        </li>{/each}
     </ol>
   {:else}
     <p class="soft">Loading …</p>

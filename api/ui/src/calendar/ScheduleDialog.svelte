@@ -35,13 +35,32 @@
 
   export async function ask(schedule) {
     const d = schedule?.definition;
-    [old, name, texts, fault, input, open] = [schedule, schedule?.name ?? '', textsOf(d ?? { cron: '0 2 * * *' }), '', d?.input ?? d?.params ?? d?.kwargs, true];
+    [old, name, texts, fault, input, open] = [
+      schedule,
+      schedule?.name ?? '',
+      textsOf(d ?? { cron: '0 2 * * *' }),
+      '',
+      d?.input ?? d?.params ?? d?.kwargs,
+      true,
+    ];
     changed = false;
     what = d?.workflow ? `workflow ${d.workflow}` : d?.task ? `task ${d.task}` : '';
-    const [modules, workflows] = await Promise.all(['modules', 'workflows'].map((path) => client.all(path).catch(() => [])));
-    const tasks = modules.flatMap((m) => (m.tasks ?? []).map((t) => ({ kind: 'task', name: t.full_name ? t.name : `${m.name}.${t.name}`, schema: t.params })));
-    targets = [...workflows.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({ ...t, id: `${t.kind} ${t.name}` }));
-    if (what && !targets.some((t) => t.id === what)) targets = [...targets, { id: what, kind: what.split(' ')[0], name: what.slice(what.indexOf(' ') + 1) }];
+    const [modules, workflows] = await Promise.all(
+      ['modules', 'workflows'].map((path) => client.all(path).catch(() => [])),
+    );
+    const tasks = modules.flatMap((m) =>
+      (m.tasks ?? []).map((t) => ({
+        kind: 'task',
+        name: t.full_name ? t.name : `${m.name}.${t.name}`,
+        schema: t.params,
+      })),
+    );
+    targets = [...workflows.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({
+      ...t,
+      id: `${t.kind} ${t.name}`,
+    }));
+    if (what && !targets.some((t) => t.id === what))
+      targets = [...targets, { id: what, kind: what.split(' ')[0], name: what.slice(what.indexOf(' ') + 1) }];
   }
 
   // The parameters of a workflow are only in its whole definition.
@@ -73,7 +92,11 @@
     return { ...clock, [target.kind]: target.name, ...(input !== undefined && { [field]: input }) };
   });
   const ready = $derived((target || canvas) && (texts.kind === 'other' || definition.cron || definition.every));
-  const command = $derived(target?.kind === 'task' && !old ? `windrow schedule put ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input '${JSON.stringify(input).replaceAll("'", "'\\''")}'`}` : 'windrow schedule apply schedules.json');
+  const command = $derived(
+    target?.kind === 'task' && !old
+      ? `windrow schedule put ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input '${JSON.stringify(input).replaceAll("'", "'\\''")}'`}`
+      : 'windrow schedule apply schedules.json',
+  );
 
   async function save(event) {
     event.preventDefault();
@@ -100,14 +123,25 @@
 
 <Dialog {open} wide title={old ? `Edit ${old.name}` : 'New schedule'} onclose={() => (open = false)}>
   <form class="dialog-form" onsubmit={save}>
-    {#if !old}<label class="captioned">Name<input bind:value={name} required pattern="[A-Za-z0-9_][A-Za-z0-9_.\-]*" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>{/if}
+    {#if !old}<label class="captioned">
+        Name<input
+          bind:value={name}
+          required
+          pattern="[A-Za-z0-9_][A-Za-z0-9_.\-]*"
+          spellcheck="false"
+          autocapitalize="off"
+          autocomplete="off"
+        />
+      </label>{/if}
     {#if !canvas}
       <label class="captioned">
         Starts
         <select bind:value={what} onchange={() => ([input, changed] = [undefined, true])} required>
           <option value="" disabled>Choose a workflow or a task</option>
           {#each [['workflow', 'Workflows'], ['task', 'Tasks']] as [kind, title] (kind)}
-            {#if targets.some((t) => t.kind === kind)}<optgroup label={title}>{#each targets.filter((t) => t.kind === kind) as t (t.id)}<option value={t.id}>{t.name}</option>{/each}</optgroup>{/if}
+            {#if targets.some((t) => t.kind === kind)}<optgroup label={title}>
+                {#each targets.filter((t) => t.kind === kind) as t (t.id)}<option value={t.id}>{t.name}</option>{/each}
+              </optgroup>{/if}
           {/each}
         </select>
       </label>

@@ -20,10 +20,17 @@
   const LAST = 500; // runs in which those of the schedule are searched
   const SHOWN = 10;
 
-  const runs = new Live((signal) => client.get('runs', { since: '168h', workflow: schedule.definition.workflow, limit: LAST }, signal), { wakes: (s) => s.runs?.length });
+  const runs = new Live(
+    (signal) => client.get('runs', { since: '168h', workflow: schedule.definition.workflow, limit: LAST }, signal),
+    { wakes: (s) => s.runs?.length },
+  );
   $effect(() => runs.start());
   const own = $derived((runs.data?.items ?? []).filter((r) => r.schedule === schedule.name).slice(0, SHOWN));
-  const none = $derived(runs.data?.next_cursor ? 'None among the newest runs. Older ones were not searched.' : 'None is kept from the last seven days.');
+  const none = $derived(
+    runs.data?.next_cursor
+      ? 'None among the newest runs. Older ones were not searched.'
+      : 'None is kept from the last seven days.',
+  );
   const d = $derived(schedule.definition);
 </script>
 
@@ -35,17 +42,35 @@
   {#if schedule.last_error}<p class="fault" role="alert">The last run could not start: {schedule.last_error}</p>{/if}
   <dl class="facts">
     <dt>Starts</dt>
-    <dd>{#if d.workflow}<a href={route.href('workflows', d.workflow)}>{d.workflow}</a>{:else if d.task}<a href={route.href('tasks', '', { task: d.task })}>{d.task}</a>{:else}a canvas{/if}</dd>
+    <dd>
+      {#if d.workflow}<a href={route.href('workflows', d.workflow)}>{d.workflow}</a>{:else if d.task}<a
+          href={route.href('tasks', '', { task: d.task })}
+        >
+          {d.task}
+        </a>{:else}a canvas{/if}
+    </dd>
     <dt>Runs</dt>
-    <dd>{count(schedule.fired)} started{#if schedule.skipped}, {count(schedule.skipped)} skipped because an earlier one was running{/if}{#if schedule.missed}, {count(schedule.missed)} missed while the cluster was down{/if}{#if schedule.failed}, {count(schedule.failed)} could not start{/if}</dd>
+    <dd>
+      {count(schedule.fired)} started{#if schedule.skipped}, {count(schedule.skipped)} skipped because an earlier one was
+        running{/if}{#if schedule.missed}, {count(schedule.missed)} missed while the cluster was down{/if}{#if schedule.failed},
+        {count(schedule.failed)} could not start{/if}
+    </dd>
   </dl>
   <Section title="Next times">
-    <ol>{#each schedule.paused ? [] : (schedule.next_fires ?? []) as t (t)}<li><span>{times.date(t)}</span><span class="soft"><Time at={t} /></span></li>{:else}<li class="soft">{schedule.paused ? 'It is paused.' : 'No further time is known.'}</li>{/each}</ol>
+    <ol>
+      {#each schedule.paused ? [] : (schedule.next_fires ?? []) as t (t)}<li>
+          <span>{times.date(t)}</span><span class="soft"><Time at={t} /></span>
+        </li>{:else}<li class="soft">{schedule.paused ? 'It is paused.' : 'No further time is known.'}</li>{/each}
+    </ol>
   </Section>
   <Section title="Last runs">
     <ol>
       {#each own as r (r.id)}
-        <li><a class="quiet" href={route.href('runs', r.id)}><State state={r.state} /></a><span class="cut soft">{r.error?.message ?? span(took(r, times.now))}</span><span class="soft"><Time at={r.created_at} /></span></li>
+        <li>
+          <a class="quiet" href={route.href('runs', r.id)}><State state={r.state} /></a><span class="cut soft">
+            {r.error?.message ?? span(took(r, times.now))}
+          </span><span class="soft"><Time at={r.created_at} /></span>
+        </li>
       {:else}
         <li class="soft">{runs.fault || (runs.data ? none : 'Loading …')}</li>
       {/each}

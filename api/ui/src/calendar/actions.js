@@ -32,7 +32,9 @@ async function steer(s, action, done) {
   };
   try {
     await post(action);
-    toasts.show(action === 'pause' ? `Paused ${s.name}. Running runs continue.` : `Resumed ${s.name}`, { undo: () => post(action === 'pause' ? 'resume' : 'pause') });
+    toasts.show(action === 'pause' ? `Paused ${s.name}. Running runs continue.` : `Resumed ${s.name}`, {
+      undo: () => post(action === 'pause' ? 'resume' : 'pause'),
+    });
   } catch (fault) {
     toasts.fail(fault);
   }
@@ -60,7 +62,11 @@ const remove = (s, done) =>
 /** scheduleActions returns the menu of a schedule. onedit opens its form. */
 export const scheduleActions = (s, done, onedit) => [
   { text: 'Run now', icon: Play, run: () => trigger(s, done) },
-  s.paused ? { text: 'Resume', icon: Resume, run: () => steer(s, 'resume', done) } : { text: 'Pause', icon: Pause, run: () => steer(s, 'pause', done) },
-  ownedBy(s) ? { text: 'Edit in the workflow', icon: Pencil, href: route.href('workflows', s.name, { view: 'schedule' }) } : { text: 'Edit', icon: Pencil, run: () => onedit(s) },
+  s.paused
+    ? { text: 'Resume', icon: Resume, run: () => steer(s, 'resume', done) }
+    : { text: 'Pause', icon: Pause, run: () => steer(s, 'pause', done) },
+  ownedBy(s)
+    ? { text: 'Edit in the workflow', icon: Pencil, href: route.href('workflows', s.name, { view: 'schedule' }) }
+    : { text: 'Edit', icon: Pencil, run: () => onedit(s) },
   !ownedBy(s) && { text: 'Delete', icon: Trash, danger: true, run: () => remove(s, done) },
 ];

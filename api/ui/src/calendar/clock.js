@@ -20,7 +20,17 @@ const WHAT = ['task', 'input', 'args', 'kwargs', 'canvas', 'workflow', 'params']
 export function textsOf(definition = {}) {
   const d = typeof definition === 'string' ? { cron: definition } : definition;
   const rest = Object.fromEntries(Object.entries(d).filter(([k]) => !SIMPLE.includes(k) && !WHAT.includes(k)));
-  return { kind: d.every ? 'every' : d.cron || !Object.keys(d).length ? 'cron' : 'other', cron: d.cron ?? '', every: d.every ? String(d.every.rawJSON ?? d.every) : '', timezone: d.timezone ?? '', overlap: d.overlap ?? '', jitter: d.jitter ? String(d.jitter.rawJSON ?? d.jitter) : '', start: d.start, end: d.end, rest };
+  return {
+    kind: d.every ? 'every' : d.cron || !Object.keys(d).length ? 'cron' : 'other',
+    cron: d.cron ?? '',
+    every: d.every ? String(d.every.rawJSON ?? d.every) : '',
+    timezone: d.timezone ?? '',
+    overlap: d.overlap ?? '',
+    jitter: d.jitter ? String(d.jitter.rawJSON ?? d.jitter) : '',
+    start: d.start,
+    end: d.end,
+    rest,
+  };
 }
 
 /** definitionOf returns the definition for the fields of the form. */

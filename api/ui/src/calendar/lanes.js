@@ -23,7 +23,12 @@ export function marksOf(runs, start, end) {
     const bin = Math.floor(at * BINS);
     const known = bins.get(bin);
     if (!known) bins.set(bin, { at, to, state: r.state, run: r, count: 1 });
-    else Object.assign(known, worse(r.state, known.state) && { state: r.state, run: r }, { at: Math.min(at, known.at), to: Math.max(to, known.to), count: known.count + 1 });
+    else
+      Object.assign(known, worse(r.state, known.state) && { state: r.state, run: r }, {
+        at: Math.min(at, known.at),
+        to: Math.max(to, known.to),
+        count: known.count + 1,
+      });
   }
   return [...bins.values()];
 }
@@ -46,7 +51,12 @@ export function heapsOf(list, start, end, parts = 48) {
     const part = Math.floor(((t - start) / (end - start)) * parts);
     if (part >= 0 && part < parts) counts.set(part, (counts.get(part) ?? 0) + 1);
   }
-  return [...counts].map(([part, count]) => ({ at: part / parts, width: 1 / parts, count, time: start + (part / parts) * (end - start) }));
+  return [...counts].map(([part, count]) => ({
+    at: part / parts,
+    width: 1 / parts,
+    count,
+    time: start + (part / parts) * (end - start),
+  }));
 }
 
 /** weekOf returns the hours of the last seven days as rows of 24 buckets, newest day first. */

@@ -22,10 +22,24 @@
       {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
       {#if capacity.workers.data && capacity.queues.data}
         <dl>
-          <div><dt>Busy slots</dt><dd>{count(capacity.busy)}{' '}<span>of {count(capacity.slots)}</span></dd></div>
-          <div><dt>Ready to start</dt><dd><a class="quiet" href={route.href('tasks', '', { state: 'pending,retry' })}>{count(capacity.waiting)}</a></dd></div>
-          <div><dt>Longest wait</dt><dd>{capacity.oldest ? span(capacity.oldest * 1000) : '–'}</dd></div>
-          <div><dt>Workers</dt><dd>{count(capacity.alive.length)}</dd></div>
+          <div>
+            <dt>Busy slots</dt>
+            <dd>{count(capacity.busy)}{' '}<span>of {count(capacity.slots)}</span></dd>
+          </div>
+          <div>
+            <dt>Ready to start</dt>
+            <dd>
+              <a class="quiet" href={route.href('tasks', '', { state: 'pending,retry' })}>{count(capacity.waiting)}</a>
+            </dd>
+          </div>
+          <div>
+            <dt>Longest wait</dt>
+            <dd>{capacity.oldest ? span(capacity.oldest * 1000) : '–'}</dd>
+          </div>
+          <div>
+            <dt>Workers</dt>
+            <dd>{count(capacity.alive.length)}</dd>
+          </div>
         </dl>
       {/if}
       <Queues {capacity} />
@@ -35,7 +49,12 @@
     </Page>
   </div>
   {#if queue}
-    {#key queue.name}<QueuePanel {queue} flow={capacity.flows.get(queue.name)} ondone={() => capacity.queues.touch()} onclose={() => route.go('capacity')} />{/key}
+    {#key queue.name}<QueuePanel
+        {queue}
+        flow={capacity.flows.get(queue.name)}
+        ondone={() => capacity.queues.touch()}
+        onclose={() => route.go('capacity')}
+      />{/key}
   {/if}
 </div>
 

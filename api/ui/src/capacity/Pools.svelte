@@ -16,7 +16,15 @@
         {#each pools as p (p.name)}
           <tr>
             <td><span>{p.name}</span></td>
-            <td data-label="Slots"><Meter value={p.used} max={p.slots} warn={1} label="Used slots of {p.name}" text="{count(p.used)} of {count(p.slots)}" /></td>
+            <td data-label="Slots">
+              <Meter
+                value={p.used}
+                max={p.slots}
+                warn={1}
+                label="Used slots of {p.name}"
+                text="{count(p.used)} of {count(p.slots)}"
+              />
+            </td>
             <td class="n" data-label="Waiting">{count(p.waiting)}</td>
           </tr>
         {/each}

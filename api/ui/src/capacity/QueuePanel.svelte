@@ -42,7 +42,15 @@
   }
 </script>
 
-<Panel label="Queue" title={queue.name} subtitle="{many(queue.pending, 'task')} ready, {queue.running} running{queue.oldest_seconds ? `, the oldest waits for ${span(queue.oldest_seconds * 1000)}` : ''}" state={queue.paused ? 'paused' : undefined} {onclose}>
+<Panel
+  label="Queue"
+  title={queue.name}
+  subtitle="{many(queue.pending, 'task')} ready, {queue.running} running{queue.oldest_seconds
+    ? `, the oldest waits for ${span(queue.oldest_seconds * 1000)}`
+    : ''}"
+  state={queue.paused ? 'paused' : undefined}
+  {onclose}
+>
   {#snippet actions()}
     <a class="button small" href={route.href('tasks', '', { queue: queue.name })}>Show tasks</a>
     <Menu label="Actions of the queue" items={queueActions(queue, ondone)} />
@@ -61,7 +69,14 @@
   <form onsubmit={limit}>
     <label for="rate">Rate limit</label>
     <div class="buttons">
-      <input id="rate" name="rate" value={queue.rate_limit ?? ''} placeholder="none, such as 60/m" pattern="[0-9]+/[smh]" autocomplete="off" />
+      <input
+        id="rate"
+        name="rate"
+        value={queue.rate_limit ?? ''}
+        placeholder="none, such as 60/m"
+        pattern="[0-9]+/[smh]"
+        autocomplete="off"
+      />
       <button disabled={busy}>Save</button>
     </div>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
@@ -75,9 +90,13 @@
         <li>
           <div>
             <a class="quiet" href={route.href('tasks', t.id)}>{t.task}</a>
-            <p class="soft small cut">{t.error?.message ?? brief(t.id)} · <Time at={t.finished_at ?? t.created_at} /></p>
+            <p class="soft small cut">
+              {t.error?.message ?? brief(t.id)} · <Time at={t.finished_at ?? t.created_at} />
+            </p>
           </div>
-          <button class="small" aria-label="Retry {brief(t.id)}" onclick={() => replay(queue, [t.id], done)}>Retry</button>
+          <button class="small" aria-label="Retry {brief(t.id)}" onclick={() => replay(queue, [t.id], done)}>
+            Retry
+          </button>
         </li>
       {:else}
         <li class="soft">{dead.fault || (dead.data ? 'This queue has no dead letters.' : 'Loading …')}</li>

@@ -28,23 +28,49 @@
 <Section title="Queues" count={queues?.length}>
   {#if queues?.length}
     <table class="cards">
-      <thead><tr><th>Queue</th><th>Ready</th><th class="n">Running</th><th class="spare">Arrived and finished</th><th class="n">Last hour</th><th class="n">Trend</th><th class="n">Dead letters</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+      <thead>
+        <tr>
+          <th>Queue</th><th>Ready</th><th class="n">Running</th><th class="spare">Arrived and finished</th><th
+            class="n"
+          >
+            Last hour
+          </th><th class="n">Trend</th><th class="n">Dead letters</th><th class="menu-cell">
+            <span class="unseen">Actions</span>
+          </th>
+        </tr>
+      </thead>
       <tbody>
         {#each queues as q (q.name)}
           {@const flow = capacity.flows.get(q.name)}
           {@const empty = clears(q, flow)}
           <tr aria-current={route.id === q.name ? 'true' : undefined}>
-            <td><a class="quiet name" href={route.href('capacity', q.name)}>{q.name}</a>{#if q.paused}<span class="tag t-retry">Paused</span>{/if}{#if q.rate_limit}<span class="tag">{q.rate_limit}</span>{/if}</td>
+            <td>
+              <a class="quiet name" href={route.href('capacity', q.name)}>{q.name}</a>{#if q.paused}<span
+                  class="tag t-retry"
+                >
+                  Paused
+                </span>{/if}{#if q.rate_limit}<span class="tag">{q.rate_limit}</span>{/if}
+            </td>
             <td data-label="Ready">
               <a class="quiet backlog" href={route.href('tasks', '', { queue: q.name, state: 'pending,retry' })}>
                 <b>{about(q.pending)}</b><span><i style:width="{(q.pending / most) * 100}%"></i></span>
               </a>
             </td>
             <td class="n" data-label="Running">{count(q.running)}</td>
-            <td class="spare spark" data-label="By minute"><Spark lines={[flow?.arrived, flow?.ended]} label="{q.name}: tasks that arrived and finished per minute" /></td>
-            <td class="n" data-label="Last hour">{#if flow}{about(flow.hour.arrived)} <span class="soft">in</span> {about(flow.hour.ended)} <span class="soft">out</span>{/if}</td>
+            <td class="spare spark" data-label="By minute">
+              <Spark
+                lines={[flow?.arrived, flow?.ended]}
+                label="{q.name}: tasks that arrived and finished per minute"
+              />
+            </td>
+            <td class="n" data-label="Last hour">
+              {#if flow}{about(flow.hour.arrived)} <span class="soft">in</span>
+                {about(flow.hour.ended)} <span class="soft">out</span>{/if}
+            </td>
             <td class="n" class:warn={empty === 'Growing'} data-label="Trend">{empty || '–'}</td>
-            <td class="n" data-label="Dead letters">{#if q.dead}<a class="dead" href={route.href('capacity', q.name)}>{count(q.dead)}</a>{:else}–{/if}</td>
+            <td class="n" data-label="Dead letters">
+              {#if q.dead}<a class="dead" href={route.href('capacity', q.name)}>{count(q.dead)}</a>{:else}–{/if}
+            </td>
             <td class="menu-cell"><Menu label="Actions of {q.name}" items={queueActions(q, done)} /></td>
           </tr>
         {/each}

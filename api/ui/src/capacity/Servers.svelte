@@ -22,16 +22,41 @@
 <Section title="Servers" count={servers?.length}>
   {#if servers}
     <table class="cards">
-      <thead><tr><th>Server</th><th>State</th><th>Replication</th><th>Disk</th><th class="spare">Machine CPU</th><th class="spare">Machine memory</th><th class="spare">Version</th></tr></thead>
+      <thead>
+        <tr>
+          <th>Server</th><th>State</th><th>Replication</th><th>Disk</th><th class="spare">Machine CPU</th><th
+            class="spare"
+          >
+            Machine memory
+          </th><th class="spare">Version</th>
+        </tr>
+      </thead>
       <tbody>
         {#each servers as n (n.id)}
           {@const used = (n.disk_total_bytes ?? 0) - (n.disk_free_bytes ?? 0)}
           <tr>
-            <td><span class="name">{n.id}</span> <span class="soft small">{n.http_addr}</span>{#if n.problem}<p class="fault">{n.problem}</p>{/if}</td>
+            <td>
+              <span class="name">{n.id}</span> <span class="soft small">{n.http_addr}</span>{#if n.problem}<p
+                  class="fault"
+                >
+                  {n.problem}
+                </p>{/if}
+            </td>
             <td data-label="State"><State state={n.state} /></td>
             <td data-label="Replication" class="soft">{lag(n)}</td>
-            <td data-label="Disk">{#if n.disk_total_bytes}<Meter value={used} max={n.disk_total_bytes} tone="waiting" warn={0.85} label="Disk of {n.id}" text="{bytes(n.disk_free_bytes)} free" />{:else}–{/if}</td>
-            <td class="spare" data-label="CPU">{n.cpu_percent === undefined ? '–' : `${Math.round(n.cpu_percent)} %`}</td>
+            <td data-label="Disk">
+              {#if n.disk_total_bytes}<Meter
+                  value={used}
+                  max={n.disk_total_bytes}
+                  tone="waiting"
+                  warn={0.85}
+                  label="Disk of {n.id}"
+                  text="{bytes(n.disk_free_bytes)} free"
+                />{:else}–{/if}
+            </td>
+            <td class="spare" data-label="CPU">
+              {n.cpu_percent === undefined ? '–' : `${Math.round(n.cpu_percent)} %`}
+            </td>
             <td class="spare" data-label="Memory">{n.memory_bytes ? bytes(n.memory_bytes) : '–'}</td>
             <td data-label="Version" class="soft spare">{n.version ?? '–'}</td>
           </tr>
@@ -39,7 +64,10 @@
       </tbody>
     </table>
     {#each cluster.isolated_entries ?? [] as e (e.index)}
-      <p class="fault" role="alert">The state machine skipped a part of log entry {e.index}. Please report it with the file {e.file || 'on the server that has it'}.</p>
+      <p class="fault" role="alert">
+        The state machine skipped a part of log entry {e.index}. Please report it with the file {e.file ||
+          'on the server that has it'}.
+      </p>
     {/each}
   {:else if !capacity.cluster.fault}
     <Skeleton rows={3} />

@@ -5,7 +5,10 @@
   const H = 24;
   const shown = $derived(lines.map((l) => l ?? []));
   const top = $derived(Math.max(1, ...shown.flat()));
-  const points = (l) => l.map((v, i) => `${((i / Math.max(1, l.length - 1)) * W).toFixed(1)},${(H - 2 - (v / top) * (H - 4)).toFixed(1)}`).join(' ');
+  const points = (l) =>
+    l
+      .map((v, i) => `${((i / Math.max(1, l.length - 1)) * W).toFixed(1)},${(H - 2 - (v / top) * (H - 4)).toFixed(1)}`)
+      .join(' ');
 </script>
 
 <svg viewBox="0 0 {W} {H}" width={W} height={H} role="img" aria-label={label}>

@@ -32,8 +32,18 @@ export function queueActions(queue, done) {
   return [
     queue.paused
       ? { text: 'Resume', icon: Play, run: () => act(resume, `Resumed ${queue.name}`, pause, done) }
-      : { text: 'Pause', icon: Pause, run: () => act(pause, `Paused ${queue.name}. Running tasks continue.`, resume, done) },
-    { text: 'Purge', icon: Purge, danger: true, disabled: !queue.pending && !queue.scheduled, run: () => purge(queue, done) },
+      : {
+          text: 'Pause',
+          icon: Pause,
+          run: () => act(pause, `Paused ${queue.name}. Running tasks continue.`, resume, done),
+        },
+    {
+      text: 'Purge',
+      icon: Purge,
+      danger: true,
+      disabled: !queue.pending && !queue.scheduled,
+      run: () => purge(queue, done),
+    },
   ];
 }
 
@@ -62,7 +72,9 @@ export function replay(queue, ids, done) {
     action: 'Retry',
     run: async () => {
       const got = await client.post(`${path(queue)}/dead/replay`, ids ? { ids } : {});
-      toasts.show(`Retried ${many(got.replayed.length, 'dead letter')}${got.more ? '. More are left: retry again.' : ''}`);
+      toasts.show(
+        `Retried ${many(got.replayed.length, 'dead letter')}${got.more ? '. More are left: retry again.' : ''}`,
+      );
       done();
     },
   });
@@ -74,7 +86,16 @@ export function workerActions(worker, done) {
   if (worker.state === 'lost') return [];
   return [
     worker.drained
-      ? { text: 'Resume', icon: Play, run: () => act(`${url}/resume`, `${worker.id} accepts new tasks`, `${url}/drain`, done) }
-      : { text: 'Drain', icon: Drain, run: () => act(`${url}/drain`, `${worker.id} accepts no new tasks and finishes those that run`, `${url}/resume`, done) },
+      ? {
+          text: 'Resume',
+          icon: Play,
+          run: () => act(`${url}/resume`, `${worker.id} accepts new tasks`, `${url}/drain`, done),
+        }
+      : {
+          text: 'Drain',
+          icon: Drain,
+          run: () =>
+            act(`${url}/drain`, `${worker.id} accepts no new tasks and finishes those that run`, `${url}/resume`, done),
+        },
   ];
 }

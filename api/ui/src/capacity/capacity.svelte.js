@@ -5,7 +5,6 @@ import { Trends } from './trend.js';
 
 const items = (path) => (signal) => client.all(path, signal);
 
-
 /** Capacity holds the queues, pools, workers and servers with what they have to do. */
 export class Capacity {
   queues = new Live(
@@ -46,5 +45,11 @@ function flow(stats, group) {
   const arrived = all.map((b) => (b.submitted ?? 0) / minutes);
   const ended = all.map((b) => ((b.success ?? 0) + (b.failure ?? 0) + (b.revoked ?? 0)) / minutes);
   const sum = (values) => values.reduce((a, b) => a + b, 0) * minutes;
-  return { at: all.map((b) => b.time), arrived, ended, hour: { arrived: sum(arrived), ended: sum(ended) }, last: { arrived: arrived.at(-2), ended: ended.at(-2) } };
+  return {
+    at: all.map((b) => b.time),
+    arrived,
+    ended,
+    hour: { arrived: sum(arrived), ended: sum(ended) },
+    last: { arrived: arrived.at(-2), ended: ended.at(-2) },
+  };
 }

@@ -14,7 +14,12 @@ export class Trends {
 
   /** note receives the queues as they are at a time. */
   note(queues, now) {
-    this.#seen = new Map(queues.map((q) => [q.name, [...(this.#seen.get(q.name) ?? []).filter((s) => now - s.at <= WATCHED), { at: now, pending: q.pending }]]));
+    this.#seen = new Map(
+      queues.map((q) => [
+        q.name,
+        [...(this.#seen.get(q.name) ?? []).filter((s) => now - s.at <= WATCHED), { at: now, pending: q.pending }],
+      ]),
+    );
   }
 
   /**
@@ -26,7 +31,9 @@ export class Trends {
     const seen = this.#seen.get(name) ?? [];
     const [first, last] = [seen[0], seen.at(-1)];
     const watched = last && last.at - first.at >= LEAST;
-    const growth = watched ? (last.pending - first.pending) / (last.at - first.at) : ((rates?.arrived ?? 0) - (rates?.ended ?? 0)) / 60_000;
+    const growth = watched
+      ? (last.pending - first.pending) / (last.at - first.at)
+      : ((rates?.arrived ?? 0) - (rates?.ended ?? 0)) / 60_000;
     if (Math.abs(growth) * WATCHED < Math.max(1, NOTABLE * pending)) return Infinity;
     return growth > 0 ? -1 : pending / -growth;
   }

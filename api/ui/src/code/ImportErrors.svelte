@@ -14,11 +14,21 @@
     <ul>
       {#each errors as e, i (i)}
         <li>
-          <p><b class="mono">{e.file}{e.line ? `:${e.line}` : ''}</b> {e.workflow ? `${e.workflow}: ` : ''}{e.message}</p>
+          <p>
+            <b class="mono">{e.file}{e.line ? `:${e.line}` : ''}</b>
+            {e.workflow ? `${e.workflow}: ` : ''}{e.message}
+          </p>
           {#if e.kept?.length}
-            <p>The last good version still runs: {#each e.kept as name (name)}<a href={route.href('workflows', name)}>{name}</a>{' '}{/each}</p>
+            <p>
+              The last good version still runs: {#each e.kept as name (name)}<a href={route.href('workflows', name)}>
+                  {name}
+                </a>{' '}{/each}
+            </p>
           {/if}
-          {#if e.trace}<details><summary>Traceback</summary><pre>{e.trace}</pre></details>{/if}
+          {#if e.trace}<details>
+              <summary>Traceback</summary>
+              <pre>{e.trace}</pre>
+            </details>{/if}
         </li>
       {/each}
     </ul>

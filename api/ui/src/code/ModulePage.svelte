@@ -36,7 +36,11 @@
   const m = $derived(live.data);
   const source = $derived(m?.kind === 'script' && route.query.view === 'source');
   const tabs = $derived([
-    { name: 'tasks', text: 'Tasks and versions', href: route.href('code', name, { view: '', version: '', find: '', file: '' }) },
+    {
+      name: 'tasks',
+      text: 'Tasks and versions',
+      href: route.href('code', name, { view: '', version: '', find: '', file: '' }),
+    },
     { name: 'source', text: 'Source', href: route.href('code', name, { view: 'source' }) },
   ]);
   const full = (t) => (t.full_name ? t.name : `${name}.${t.name}`);
@@ -48,20 +52,32 @@
     };
     try {
       await post(action);
-      toasts.show(action === 'stop' ? `Stopped ${name}. Its tasks wait.` : `Resumed ${name}`, { undo: () => post(action === 'stop' ? 'resume' : 'stop') });
+      toasts.show(action === 'stop' ? `Stopped ${name}. Its tasks wait.` : `Resumed ${name}`, {
+        undo: () => post(action === 'stop' ? 'resume' : 'stop'),
+      });
     } catch (f) {
       toasts.fail(f);
     }
   }
 
   const stop = () =>
-    ask({ title: `Stop ${name}?`, text: 'Running tasks are stopped, and none start until you resume the module. New calls are refused. Waiting and stopped tasks are kept, except stopped ones with an early ack.', command: `windrow module stop ${name}`, action: 'Stop', run: () => steer('stop') });
+    ask({
+      title: `Stop ${name}?`,
+      text: 'Running tasks are stopped, and none start until you resume the module. New calls are refused. Waiting and stopped tasks are kept, except stopped ones with an early ack.',
+      command: `windrow module stop ${name}`,
+      action: 'Stop',
+      run: () => steer('stop'),
+    });
 
   const remove = () =>
     ask({
       title: `Delete ${name}?`,
       text: 'This deletes all versions of the module with its workflows and schedules. You cannot undo this.',
-      preview: () => [...m.tasks.map((t) => `Task ${full(t)}`), ...(m.workflows ?? []).map((w) => `Workflow ${w.name}`), ...(m.schedules ?? []).map((s) => `Schedule ${s.name}`)],
+      preview: () => [
+        ...m.tasks.map((t) => `Task ${full(t)}`),
+        ...(m.workflows ?? []).map((w) => `Workflow ${w.name}`),
+        ...(m.schedules ?? []).map((s) => `Schedule ${s.name}`),
+      ],
       command: `windrow module remove ${name}`,
       action: 'Delete',
       danger: true,
@@ -72,7 +88,8 @@
       },
     });
 
-  const download = () => client.download(`${name}.${m.kind === 'script' ? 'tar.gz' : 'wasm'}`, `${path}/wasm`).catch((f) => toasts.fail(f));
+  const download = () =>
+    client.download(`${name}.${m.kind === 'script' ? 'tar.gz' : 'wasm'}`, `${path}/wasm`).catch((f) => toasts.fail(f));
 
   const menu = $derived([
     { text: 'Download', icon: Download, run: download },
@@ -81,7 +98,12 @@
   ]);
 </script>
 
-<Page title={name} up={{ text: 'Code', href: route.href('code') }} text={m && [`Version ${m.version}`, languageOf(m), bytes(m.size), m.in_use_by && 'in use'].filter(Boolean).join(' · ')}>
+<Page
+  title={name}
+  up={{ text: 'Code', href: route.href('code') }}
+  text={m &&
+    [`Version ${m.version}`, languageOf(m), bytes(m.size), m.in_use_by && 'in use'].filter(Boolean).join(' · ')}
+>
   {#snippet actions()}
     <button onclick={onupload}><UploadIcon />Upload a new version</button>
     {#if m}<Menu label="Actions of the module" items={menu} />{/if}
@@ -91,11 +113,15 @@
   {#if source}
     <Source {name} version={Number(route.query.version) || m.version} find={route.query.find} />
   {:else if m}
-    {#if m.stopped}<Notice tone="retry">This module is stopped. Its tasks wait. <button class="small" onclick={() => steer('resume')}>Resume</button></Notice>{/if}
+    {#if m.stopped}<Notice tone="retry">
+        This module is stopped. Its tasks wait. <button class="small" onclick={() => steer('resume')}>Resume</button>
+      </Notice>{/if}
     <ImportErrors module={m} open />
     {#if m.warnings?.length}
       <Notice tone="retry" summary="{many(m.warnings.length, 'line')} of the code may behave differently in a sandbox">
-        <ul class="warnings">{#each m.warnings as w (w)}<li class="mono">{w}</li>{/each}</ul>
+        <ul class="warnings">
+          {#each m.warnings as w (w)}<li class="mono">{w}</li>{/each}
+        </ul>
       </Notice>
     {/if}
     <Section title="Tasks" count={m.tasks.length} href={route.href('tasks', '', { task: name })}>
@@ -106,7 +132,10 @@
               <a class="quiet" href={route.href('tasks', '', { task: full(t) })}>{full(t)}</a>
               {#if t.description}<p class="soft">{t.description}</p>{/if}
               <p class="params">
-                {#each paramsOf(t.params) as p (p.name)}<span title={p.about}><b>{p.name}</b> {p.type}{p.required ? '' : ', optional'}</span>{:else}<span>{t.params ? 'No parameters' : 'Any input'}</span>{/each}
+                {#each paramsOf(t.params) as p (p.name)}<span title={p.about}>
+                    <b>{p.name}</b>
+                    {p.type}{p.required ? '' : ', optional'}
+                  </span>{:else}<span>{t.params ? 'No parameters' : 'Any input'}</span>{/each}
               </p>
             </div>
             <button aria-label="Run {full(t)}" onclick={() => run.ask(full(t), t)}><Play />Run</button>
@@ -117,7 +146,16 @@
     <Versions {name} module={m} ondone={live.refresh} />
     {#if m.workflows?.length || m.schedules?.length}
       <Section title="Workflows and schedules">
-        <p class="links">{#each m.workflows ?? [] as w (w.name)}<a class="button small" href={route.href('workflows', w.name)}>{w.name}</a>{/each}{#each m.schedules ?? [] as s (s.name)}<a class="button small" href={route.href('calendar', s.name)}>{s.name}</a>{/each}</p>
+        <p class="links">
+          {#each m.workflows ?? [] as w (w.name)}<a class="button small" href={route.href('workflows', w.name)}>
+              {w.name}
+            </a>{/each}{#each m.schedules ?? [] as s (s.name)}<a
+              class="button small"
+              href={route.href('calendar', s.name)}
+            >
+              {s.name}
+            </a>{/each}
+        </p>
       </Section>
     {/if}
   {:else if !live.fault}

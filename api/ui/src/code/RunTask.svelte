@@ -29,7 +29,14 @@
     } catch {
       // The text is not complete.
     }
-    command = ['windrow task run', name, input !== undefined && `--input '${JSON.stringify(input).replaceAll("'", String.raw`'\''`)}'`, queue && `--queue ${queue}`].filter(Boolean).join(' ');
+    command = [
+      'windrow task run',
+      name,
+      input !== undefined && `--input '${JSON.stringify(input).replaceAll("'", String.raw`'\''`)}'`,
+      queue && `--queue ${queue}`,
+    ]
+      .filter(Boolean)
+      .join(' ');
   }
 
   async function start(event) {
@@ -54,7 +61,15 @@
     {#key name}<Form bind:this={form} schema={task?.params} label="Input" />{/key}
     <details>
       <summary>Options</summary>
-      <label class="captioned">Queue<input bind:value={queue} placeholder="that of the task" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
+      <label class="captioned">
+        Queue<input
+          bind:value={queue}
+          placeholder="that of the task"
+          spellcheck="false"
+          autocapitalize="off"
+          autocomplete="off"
+        />
+      </label>
     </details>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text={command} />

@@ -22,7 +22,8 @@
   const wanted = $derived(version);
   const source = $derived(read(name, wanted));
   const choose = (event) => route.go(route.section, route.id, { file: event.target.value }, true);
-  const first = (files) => files.find((f) => /(^|\/)tasks\.(py|js)$/.test(f.path)) ?? files.find((f) => /\.(py|js)$/.test(f.path)) ?? files[0];
+  const first = (files) =>
+    files.find((f) => /(^|\/)tasks\.(py|js)$/.test(f.path)) ?? files.find((f) => /\.(py|js)$/.test(f.path)) ?? files[0];
   const reveal = (line) => {
     const box = line.closest('pre');
     box.scrollTop = line.offsetTop - box.clientHeight / 4;
@@ -37,15 +38,22 @@
   {#if file}
     {@const lines = linesOf(file)}
     <div class="bar">
-      <select aria-label="File" value={file.path} onchange={choose}>{#each files as f (f.path)}<option>{f.path}</option>{/each}</select>
+      <select aria-label="File" value={file.path} onchange={choose}>
+        {#each files as f (f.path)}<option>{f.path}</option>{/each}
+      </select>
       <span class="soft">Version {version}</span>
       <Copy text={file.text} label="Copy the file" />
     </div>
     {#key file.path}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre tabindex="0" role="region" aria-label="Source">{#each lines.slice(0, SHOWN) as parts, i (i)}{@const here = file.path === found?.path && i + 1 === found.line}<span class="line" class:here {@attach here && reveal}>{#each parts as p, n (n)}<span class={p.kind}>{p.text}</span>{/each}{'\n'}</span>{/each}</pre>
+      <pre tabindex="0" role="region" aria-label="Source">{#each lines.slice(0, SHOWN) as parts, i (i)}{@const here =
+            file.path === found?.path && i + 1 === found.line}<span class="line" class:here {@attach here && reveal}
+            >{#each parts as p, n (n)}<span class={p.kind}>{p.text}</span>{/each}{'\n'}</span
+          >{/each}</pre>
     {/key}
-    {#if lines.length > SHOWN}<p class="soft">These are the first {count(SHOWN)} of {count(lines.length)} lines.</p>{/if}
+    {#if lines.length > SHOWN}<p class="soft">
+        These are the first {count(SHOWN)} of {count(lines.length)} lines.
+      </p>{/if}
   {:else}
     <p class="soft">This version has no text files.</p>
   {/if}

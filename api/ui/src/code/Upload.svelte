@@ -49,14 +49,23 @@
     fault = '';
     try {
       const path = `modules/${encodeURIComponent(name)}`;
-      const m = await (await client.fetch(path, { method: 'PUT', headers: { 'Content-Type': packed.type }, body: packed.body })).json();
+      const m = await (
+        await client.fetch(path, { method: 'PUT', headers: { 'Content-Type': packed.type }, body: packed.body })
+      ).json();
       const version = known?.version;
       const fresh = m.version !== version;
       const undo = async () => {
-        await (version ? client.post(`${path}/rollback`, { version }) : client.fetch(path, { method: 'DELETE', query: { version: m.version } }));
+        await (version
+          ? client.post(`${path}/rollback`, { version })
+          : client.fetch(path, { method: 'DELETE', query: { version: m.version } }));
         ondone();
       };
-      toasts.show(fresh ? `Uploaded ${name}, version ${m.version}, with ${many(m.tasks.length, 'task')}` : `${name} has not changed`, { undo: fresh ? undo : undefined });
+      toasts.show(
+        fresh
+          ? `Uploaded ${name}, version ${m.version}, with ${many(m.tasks.length, 'task')}`
+          : `${name} has not changed`,
+        { undo: fresh ? undo : undefined },
+      );
       open = false;
       ondone(name);
     } catch (f) {
@@ -84,14 +93,43 @@
 
 {#if over}<div class="over" aria-hidden="true"><UploadIcon size={28} />Drop the file to upload it</div>{/if}
 
-<Dialog {open} title={known ? `Upload a new version of ${name}` : 'Upload a module'} text="A module contains tasks. It can also contain workflows and schedules." onclose={() => (open = false)}>
+<Dialog
+  {open}
+  title={known ? `Upload a new version of ${name}` : 'Upload a module'}
+  text="A module contains tasks. It can also contain workflows and schedules."
+  onclose={() => (open = false)}
+>
   <form class="dialog-form" onsubmit={upload}>
     <label class="captioned file">
-      {#if file}<File size={20} /><b class="cut">{file.name}</b><span class="soft">{bytes(file.size)}</span>{:else}<UploadIcon size={20} /><b>Choose or drop a file</b><span class="soft">.py, .js or .wasm</span>{/if}
-      <input class="unseen" type="file" aria-label="File" accept=".wasm,.py,.js,.mjs" onchange={(e) => choose(e.currentTarget.files[0])} />
+      {#if file}<File size={20} /><b class="cut">{file.name}</b><span class="soft">
+          {bytes(file.size)}
+        </span>{:else}<UploadIcon size={20} /><b>Choose or drop a file</b><span class="soft">
+          .py, .js or .wasm
+        </span>{/if}
+      <input
+        class="unseen"
+        type="file"
+        aria-label="File"
+        accept=".wasm,.py,.js,.mjs"
+        onchange={(e) => choose(e.currentTarget.files[0])}
+      />
     </label>
-    <label class="captioned">Module<input bind:value={name} oninput={look} required pattern="[A-Za-z_][A-Za-z0-9_\-]*" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
-    {#if packed}<p class="soft">{packed.language}. {known ? 'This file replaces all code, workflows and schedules of the module. Waiting tasks keep their version.' : 'This creates a new module.'}</p>{/if}
+    <label class="captioned">
+      Module<input
+        bind:value={name}
+        oninput={look}
+        required
+        pattern="[A-Za-z_][A-Za-z0-9_\-]*"
+        spellcheck="false"
+        autocapitalize="off"
+        autocomplete="off"
+      />
+    </label>
+    {#if packed}<p class="soft">
+        {packed.language}. {known
+          ? 'This file replaces all code, workflows and schedules of the module. Waiting tasks keep their version.'
+          : 'This creates a new module.'}
+      </p>{/if}
     {#if fault}<pre class="fault" role="alert">{fault}</pre>{/if}
     <Command text="windrow push {file?.name ?? 'FILE'}{file && name !== nameOf(file) ? ` --name ${name}` : ''}" />
     <div class="buttons">

@@ -20,7 +20,10 @@
   const SAMPLE = 1000; // tasks
 
   const path = $derived(`modules/${encodeURIComponent(name)}`);
-  const tasks = new Live((signal) => client.get('tasks', { task: name, state: 'success,failure', limit: SAMPLE }, signal), { every: 15_000 });
+  const tasks = new Live(
+    (signal) => client.get('tasks', { task: name, state: 'success,failure', limit: SAMPLE }, signal),
+    { every: 15_000 },
+  );
   $effect(() => tasks.start());
 
   const versions = $derived(module.history);
@@ -62,7 +65,11 @@
     });
 
   const menu = (v) => [
-    module.kind === 'script' && { text: 'Show the source', icon: Code, href: route.href('code', name, { view: 'source', version: v }) },
+    module.kind === 'script' && {
+      text: 'Show the source',
+      icon: Code,
+      href: route.href('code', name, { view: 'source', version: v }),
+    },
     v !== module.version && { text: 'Roll back to this version', icon: Undo, run: () => rollBack(v) },
     versions.length > 1 && { text: 'Delete', icon: Trash, danger: true, run: () => remove(v) },
   ];
@@ -70,16 +77,36 @@
 
 <Section title="Versions" count={module.versions?.length}>
   <table class="cards">
-    <thead><tr><th>Version</th><th>Change</th><th>Uploaded</th><th class="n">Finished tasks</th><th class="n">Failed</th><th class="n">Median last attempt</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
+    <thead>
+      <tr>
+        <th>Version</th><th>Change</th><th>Uploaded</th><th class="n">Finished tasks</th><th class="n">Failed</th><th
+          class="n"
+        >
+          Median last attempt
+        </th><th class="menu-cell"><span class="unseen">Actions</span></th>
+      </tr>
+    </thead>
     <tbody>
       {#each versions as v (v.version)}
         {@const r = results.get(v.version)}
         <tr>
-          <td><b>{v.version}</b>{#if v.version === module.version}<span class="tag">Current</span>{/if}</td>
-          <td data-label="Change">
-            {#if v.rollback_of}Rollback to version {v.rollback_of}{:else if v.commit}<span class="mono soft" title={v.commit.id}>{v.commit.id.slice(0, 7)}</span> {v.commit.subject}{:else}–{/if}{#if v.commit?.modified}<span class="tag t-retry">Uncommitted changes</span>{/if}
+          <td>
+            <b>{v.version}</b>{#if v.version === module.version}<span class="tag">Current</span>{/if}
           </td>
-          <td class="soft" data-label="Uploaded"><Time at={v.created_at} />{#if author(v)}{' '}by {author(v)}{/if}</td>
+          <td data-label="Change">
+            {#if v.rollback_of}Rollback to version {v.rollback_of}{:else if v.commit}<span
+                class="mono soft"
+                title={v.commit.id}
+              >
+                {v.commit.id.slice(0, 7)}
+              </span>
+              {v.commit.subject}{:else}–{/if}{#if v.commit?.modified}<span class="tag t-retry">
+                Uncommitted changes
+              </span>{/if}
+          </td>
+          <td class="soft" data-label="Uploaded">
+            <Time at={v.created_at} />{#if author(v)}{' '}by {author(v)}{/if}
+          </td>
           <td class="n" data-label="Finished tasks">{r ? count(r.ended) : '–'}</td>
           <td class="n" class:bad={r?.failed} data-label="Failed">{r?.failed ? failed(r) : '–'}</td>
           <td class="n" data-label="Median last attempt">{r ? span(r.usual) : '–'}</td>
@@ -90,7 +117,8 @@
   </table>
   <p class="soft small">
     {#if versions.length < module.versions?.length}These are the newest {versions.length} versions.{/if}
-    Counted from {tasks.data?.next_cursor ? `the newest ${count(tasks.data.items.length)}` : 'all'} stored tasks that succeeded or failed.
+    Counted from {tasks.data?.next_cursor ? `the newest ${count(tasks.data.items.length)}` : 'all'} stored tasks that succeeded
+    or failed.
   </p>
 </Section>
 

@@ -23,7 +23,11 @@ export async function pack(file) {
   }
   const name = `${nameOf(file)}.${extension}`;
   const entry = language === 'python' ? nameOf(file) : name;
-  const parts = [...entryOf('app/windrow.json', text.encode(JSON.stringify({ language, entry }))), ...entryOf(`app/${name}`, text.encode(source)), new Uint8Array(2 * BLOCK)];
+  const parts = [
+    ...entryOf('app/windrow.json', text.encode(JSON.stringify({ language, entry }))),
+    ...entryOf(`app/${name}`, text.encode(source)),
+    new Uint8Array(2 * BLOCK),
+  ];
   const body = await new Response(new Blob(parts).stream().pipeThrough(new CompressionStream('gzip'))).blob();
   return { type: 'application/gzip', body, language: language === 'python' ? 'Python' : 'JavaScript' };
 }
@@ -37,6 +41,12 @@ function entryOf(name, content) {
   write(`${octal(0o644, 7)}\0${octal(0, 7)}\0${octal(0, 7)}\0${octal(content.length, 11)}\0${octal(0, 11)}\0`, 100);
   write('        0', 148); // the checksum counts as spaces; 0 is a regular file
   write('ustar  \0', 257);
-  write(`${octal(header.reduce((sum, b) => sum + b, 0), 6)}\0 `, 148);
+  write(
+    `${octal(
+      header.reduce((sum, b) => sum + b, 0),
+      6,
+    )}\0 `,
+    148,
+  );
   return [header, content, new Uint8Array((BLOCK - (content.length % BLOCK)) % BLOCK)];
 }

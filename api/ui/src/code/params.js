@@ -6,11 +6,22 @@ const LANGUAGES = { python: 'Python', javascript: 'JavaScript' };
 export const languageOf = (m) => LANGUAGES[m.language] ?? m.language ?? 'WebAssembly';
 
 const nameOf = (s) => s.$ref?.split('/').pop() ?? s.type;
-const typeOf = (s) => (s.enum ? s.enum.map((v) => JSON.stringify(v)).join(' | ') : [nameOf(s) ?? s.anyOf?.map(nameOf)].flat(2).filter((t) => t && t !== 'null').join(' or ')) || 'any';
+const typeOf = (s) =>
+  (s.enum
+    ? s.enum.map((v) => JSON.stringify(v)).join(' | ')
+    : [nameOf(s) ?? s.anyOf?.map(nameOf)]
+        .flat(2)
+        .filter((t) => t && t !== 'null')
+        .join(' or ')) || 'any';
 
 /** paramsOf lists the parameters of a JSON Schema as {name, type, required, about}. */
 export const paramsOf = (schema) =>
-  Object.entries(schema?.properties ?? {}).map(([name, s]) => ({ name, type: typeOf(s), required: Boolean(schema.required?.includes(name)), about: s.description ?? ('default' in s ? `default ${JSON.stringify(s.default)}` : '') }));
+  Object.entries(schema?.properties ?? {}).map(([name, s]) => ({
+    name,
+    type: typeOf(s),
+    required: Boolean(schema.required?.includes(name)),
+    about: s.description ?? ('default' in s ? `default ${JSON.stringify(s.default)}` : ''),
+  }));
 
 function median(values) {
   values.sort((a, b) => a - b);

@@ -14,7 +14,7 @@ export async function unpack(stream) {
   const tar = new Uint8Array(await new Response(stream.pipeThrough(new DecompressionStream('gzip'))).arrayBuffer());
   const files = [];
   let long = ''; // a long name is the content of the entry before its file
-  for (let at = 0; at < tar.length && tar[at]; ) {
+  for (let at = 0; at < tar.length && tar[at];) {
     const header = tar.subarray(at, at + BLOCK);
     const size = parseInt(field(header.subarray(124, 136)), 8) || 0;
     const content = tar.subarray(at + BLOCK, at + BLOCK + size);
@@ -40,20 +40,38 @@ export function locate(files, name) {
 
 const extension = (path) => path.split('.').pop();
 const QUOTED = String.raw`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'`;
-const grammar = (comment, long, words) => new RegExp(String.raw`(?<comment>${comment})|(?<string>${long}|${QUOTED})|(?<keyword>@[\w.]+|\b(?:${words.replaceAll(' ', '|')})\b)`, 'g');
-const python = grammar('#.*', `"""[^]*?"""|'''[^]*?'''`, 'and as assert async await break class continue def del elif else except False finally for from global if import in is lambda None not or pass raise return True try while with yield');
-const javascript = grammar(String.raw`//.*|/\*[^]*?\*/`, '`[^`]*`', 'async await break case catch class const continue else export false for from function if import let new null of return switch throw true try while');
+const grammar = (comment, long, words) =>
+  new RegExp(
+    String.raw`(?<comment>${comment})|(?<string>${long}|${QUOTED})|(?<keyword>@[\w.]+|\b(?:${words.replaceAll(' ', '|')})\b)`,
+    'g',
+  );
+const python = grammar(
+  '#.*',
+  `"""[^]*?"""|'''[^]*?'''`,
+  'and as assert async await break class continue def del elif else except False finally for from global if import in is lambda None not or pass raise return True try while with yield',
+);
+const javascript = grammar(
+  String.raw`//.*|/\*[^]*?\*/`,
+  '`[^`]*`',
+  'async await break case catch class const continue else export false for from function if import let new null of return switch throw true try while',
+);
 const LANGUAGES = { py: python, pyi: python, js: javascript, mjs: javascript, ts: javascript };
 
 /** linesOf returns the lines of a file. Each is a list of {text, kind}, where kind is comment, string, keyword or undefined. */
 export function linesOf({ path, text: code }) {
   const lines = [[]];
-  const add = (part, kind) => part.split('\n').forEach((piece, i) => (i ? lines.push([{ text: piece, kind }]) : lines.at(-1).push({ text: piece, kind })));
+  const add = (part, kind) =>
+    part
+      .split('\n')
+      .forEach((piece, i) => (i ? lines.push([{ text: piece, kind }]) : lines.at(-1).push({ text: piece, kind })));
   const language = LANGUAGES[extension(path)];
   let at = 0;
   for (const found of language ? code.matchAll(language) : []) {
     add(code.slice(at, found.index));
-    add(found[0], Object.keys(found.groups).find((kind) => found.groups[kind]));
+    add(
+      found[0],
+      Object.keys(found.groups).find((kind) => found.groups[kind]),
+    );
     at = found.index + found[0].length;
   }
   add(code.slice(at).trimEnd());

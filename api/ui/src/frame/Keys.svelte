@@ -41,7 +41,8 @@
 
 <Dialog open={help} title="Keyboard shortcuts" onclose={() => (help = false)}>
   <dl class="facts">
-    {#each rows as [keys, text] (keys)}<dt><kbd>{keys}</kbd></dt><dd>{text}</dd>{/each}
+    {#each rows as [keys, text] (keys)}<dt><kbd>{keys}</kbd></dt>
+      <dd>{text}</dd>{/each}
   </dl>
 </Dialog>
 

@@ -12,7 +12,11 @@
   const items = $derived(
     identity && [
       ...rolesOf(identity).map((text) => ({ text, disabled: true })),
-      { text: identity.person ? 'Sign out' : 'Forget the token', icon: LogOut, run: () => signOut().catch((fault) => toasts.fail(fault)) },
+      {
+        text: identity.person ? 'Sign out' : 'Forget the token',
+        icon: LogOut,
+        run: () => signOut().catch((fault) => toasts.fail(fault)),
+      },
     ],
   );
 
@@ -23,7 +27,8 @@
   // Nobody should have to look for their namespace first.
   $effect(() => {
     const own = identity?.roles.flatMap((r) => r.namespaces) ?? [];
-    if (own.length && route.namespace === 'default' && !own.includes('*') && !own.includes('default')) route.go(route.section, route.id, { ns: own[0] }, true);
+    if (own.length && route.namespace === 'default' && !own.includes('*') && !own.includes('default'))
+      route.go(route.section, route.id, { ns: own[0] }, true);
   });
 </script>
 

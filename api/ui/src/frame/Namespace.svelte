@@ -35,10 +35,25 @@
   {#snippet trigger()}<Icon /><span class="name cut">{route.namespace}</span><Chevron size={14} />{/snippet}
   <h3>Namespace</h3>
   {#each known as name (name)}
-    <button class="menu-item plain" aria-current={name === route.namespace ? 'true' : undefined} onclick={() => use(name)}>{name}</button>
+    <button
+      class="menu-item plain"
+      aria-current={name === route.namespace ? 'true' : undefined}
+      onclick={() => use(name)}
+    >
+      {name}
+    </button>
   {/each}
   <form onsubmit={pick}>
-    <input name="ns" aria-label="Name of a namespace" placeholder="Name" maxlength="63" required spellcheck="false" autocapitalize="off" autocomplete="off" />
+    <input
+      name="ns"
+      aria-label="Name of a namespace"
+      placeholder="Name"
+      maxlength="63"
+      required
+      spellcheck="false"
+      autocapitalize="off"
+      autocomplete="off"
+    />
     <button>Open</button>
   </form>
 </Popover>

@@ -19,7 +19,11 @@
 
   // A phone has room for three places; the others are in a menu.
   const FIRST = ['home', 'workflows', 'tasks'];
-  const rest = $derived(shown.filter((p) => !FIRST.includes(p.name)).map((p) => ({ text: p.title, icon: p.icon, href: route.href(p.name) })));
+  const rest = $derived(
+    shown
+      .filter((p) => !FIRST.includes(p.name))
+      .map((p) => ({ text: p.title, icon: p.icon, href: route.href(p.name) })),
+  );
 </script>
 
 <nav aria-label="Places">
@@ -27,7 +31,13 @@
   <div class="space"><Namespace icon={Globe} /></div>
   {#each shown as p (p.name)}
     {@const Icon = p.icon}
-    <a href={route.href(p.name)} class="place {p.name}" class:first={FIRST.includes(p.name)} aria-current={here === p.name ? 'page' : undefined} title={p.title}>
+    <a
+      href={route.href(p.name)}
+      class="place {p.name}"
+      class:first={FIRST.includes(p.name)}
+      aria-current={here === p.name ? 'page' : undefined}
+      title={p.title}
+    >
       <Icon size={18} /><span>{p.title}</span>
     </a>
   {/each}

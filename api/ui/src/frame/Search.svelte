@@ -68,7 +68,14 @@
       <div class="results" id="{own}-list" role="listbox" aria-label="Results">
         {#each finder.results as r, i (r.href)}
           <!-- svelte-ignore a11y_click_events_have_key_events -->
-          <div id="{own}-{i}" role="option" tabindex="-1" aria-selected={i === at} onclick={() => go(r)} onpointermove={() => (at = i)}>
+          <div
+            id="{own}-{i}"
+            role="option"
+            tabindex="-1"
+            aria-selected={i === at}
+            onclick={() => go(r)}
+            onpointermove={() => (at = i)}
+          >
             <span class="kind">{r.kind}</span>
             <span class="text" style:overflow-wrap="anywhere">{r.text}</span>
             {#if r.state}<State state={r.state} />{/if}

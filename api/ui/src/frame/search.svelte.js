@@ -23,7 +23,9 @@ export class Finder {
   /** open reads the names that are searched in the browser. */
   open() {
     this.results = places('');
-    this.#names = Promise.all([list('workflows', 'Workflow', 'workflows'), list('queues', 'Queue', 'capacity')]).then((all) => all.flat());
+    this.#names = Promise.all([list('workflows', 'Workflow', 'workflows'), list('queues', 'Queue', 'capacity')]).then(
+      (all) => all.flat(),
+    );
   }
 
   async find(text) {
@@ -47,15 +49,31 @@ export class Finder {
   }
 }
 
-const places = (text) => PLACES.filter((p) => fits(p.title, text)).map((p) => ({ kind: 'Go to', text: p.title, href: route.href(p.name) }));
+const places = (text) =>
+  PLACES.filter((p) => fits(p.title, text)).map((p) => ({ kind: 'Go to', text: p.title, href: route.href(p.name) }));
 
 // A failed request only leaves out its results. The top bar shows a lost node.
 const quiet = (request) => request.catch(() => []);
 
-const list = (path, kind, section) => quiet(client.all(path).then((items) => items.map((i) => ({ kind, text: i.name, href: route.href(section, i.name) }))));
+const list = (path, kind, section) =>
+  quiet(
+    client.all(path).then((items) => items.map((i) => ({ kind, text: i.name, href: route.href(section, i.name) }))),
+  );
 
-const taskResult = (t) => ({ kind: 'Task', text: callText(t), detail: t.error ? handled(t) + errorText(t.error) : brief(t.id), state: shownState(t), href: route.href('tasks', t.id) });
-const runResult = (r) => ({ kind: 'Run', text: r.workflow || r.kind, detail: brief(r.id), state: r.state, href: route.href('runs', r.id) });
+const taskResult = (t) => ({
+  kind: 'Task',
+  text: callText(t),
+  detail: t.error ? handled(t) + errorText(t.error) : brief(t.id),
+  state: shownState(t),
+  href: route.href('tasks', t.id),
+});
+const runResult = (r) => ({
+  kind: 'Run',
+  text: r.workflow || r.kind,
+  detail: brief(r.id),
+  state: r.state,
+  href: route.href('runs', r.id),
+});
 
 // The last result leads to the whole list, unless the first page is known to have all matches.
 async function tasks(q, signal) {
@@ -69,6 +87,7 @@ const allTasks = (q) => ({ kind: 'Tasks', text: `Search tasks for “${q}”`, h
 // An id can be the whole one or its last characters.
 async function exact(text, signal) {
   if (!ID.test(text)) return [];
-  const one = (path, result) => quiet(client.get(`${path}/${encodeURIComponent(text)}`, {}, signal).then((got) => [result(got)]));
+  const one = (path, result) =>
+    quiet(client.get(`${path}/${encodeURIComponent(text)}`, {}, signal).then((got) => [result(got)]));
   return (await Promise.all([one('tasks', taskResult), one('runs', runResult)])).flat();
 }

@@ -13,12 +13,22 @@
   let { failures, truncated } = $props();
 
   const open = (f) => ({ state: 'failure', cause: f?.cause, open: 'true', group: '' });
-  const example = (f) => (f.run_id ? route.href('runs', f.run_id, { node: f.node }) : route.href('tasks', f.task_id, open(f)));
-  const list = (f) => (f.task ? route.href('tasks', '', open(f)) : route.href('runs', '', { workflow: f.workflow, run: 'failed', range: '720h' }));
+  const example = (f) =>
+    f.run_id ? route.href('runs', f.run_id, { node: f.node }) : route.href('tasks', f.task_id, open(f));
+  const list = (f) =>
+    f.task
+      ? route.href('tasks', '', open(f))
+      : route.href('runs', '', { workflow: f.workflow, run: 'failed', range: '720h' });
   const name = (f) => (builtIn(f) ? f.node : f.task || f.workflow);
 </script>
 
-<Section title="Open failures" count={failures.length ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}` : ''} href={route.href('tasks', '', open())}>
+<Section
+  title="Open failures"
+  count={failures.length
+    ? `${failures.length}${truncated ? '+' : ''} ${failures.length === 1 ? 'reason' : 'reasons'}`
+    : ''}
+  href={route.href('tasks', '', open())}
+>
   {#if failures.length}
     <ul>
       {#each failures as f (f.cause)}
@@ -26,14 +36,28 @@
           <a class="count" href={list(f)} aria-label="{many(f.count, 'failure')} of {name(f)}">{about(f.count)}</a>
           <div class="text">
             <a class="quiet cause" href={example(f)}>{errorText(f.error)}</a>
-            <p class="soft small cut"><span class="task">{name(f)}</span>{place(f, () => times.runDate(f))} · <Time at={f.last_at} /></p>
+            <p class="soft small cut">
+              <span class="task">{name(f)}</span>{place(f, () => times.runDate(f))} · <Time at={f.last_at} />
+            </p>
           </div>
           <div class="actions">
             {#if f.retryable}
               {@const text = f.retryable > 1 ? 'Retry all' : 'Retry'}
-              <button class="small" aria-label="{text} {f.retryable} of {name(f)}" onclick={() => retryTasks({ cause: f.cause }, f.retryable)}>{text}</button>
+              <button
+                class="small"
+                aria-label="{text} {f.retryable} of {name(f)}"
+                onclick={() => retryTasks({ cause: f.cause }, f.retryable)}
+              >
+                {text}
+              </button>
             {/if}
-            <button class="plain small" aria-label="Dismiss {f.count} of {name(f)}" onclick={() => dismiss({ cause: f.cause, last_at: f.last_at }, f.count)}>Dismiss</button>
+            <button
+              class="plain small"
+              aria-label="Dismiss {f.count} of {name(f)}"
+              onclick={() => dismiss({ cause: f.cause, last_at: f.last_at }, f.count)}
+            >
+              Dismiss
+            </button>
           </div>
         </li>
       {/each}

@@ -25,7 +25,13 @@
   // The chart must agree with the sentence above it.
   $effect(() => {
     const ended = now?.ended;
-    untrack(() => history.all && ended && ['success', 'failure', 'revoked'].some((state) => ended[state] !== (history.total[state] ?? 0)) && history.refresh());
+    untrack(
+      () =>
+        history.all &&
+        ended &&
+        ['success', 'failure', 'revoked'].some((state) => ended[state] !== (history.total[state] ?? 0)) &&
+        history.refresh(),
+    );
   });
 </script>
 
@@ -33,7 +39,9 @@
 
 <div class="home">
   {#if now}
-    {#if overview.fault && !client.lost}<p class="fault" role="alert">These numbers are out of date: {overview.fault}</p>{/if}
+    {#if overview.fault && !client.lost}<p class="fault" role="alert">
+        These numbers are out of date: {overview.fault}
+      </p>{/if}
     <Sentence {now} {unused} />
     {#if now.problems.length}<div class="problems"><Problems problems={now.problems} /></div>{/if}
     {#if unused}
@@ -47,7 +55,9 @@
         </div>
         <div>
           {#if now.approvals.length}
-            <Section title="Needs you" count={lengthOf(now.approvals)}><div class="asks"><Approvals approvals={now.approvals} /></div></Section>
+            <Section title="Needs you" count={lengthOf(now.approvals)}>
+              <div class="asks"><Approvals approvals={now.approvals} /></div>
+            </Section>
           {/if}
           <Next next={now.next} />
         </div>

@@ -13,7 +13,11 @@
 <Section title="Next" href={route.href('calendar')}>
   <ol>
     {#each next.slice(0, SHOWN) as n (n.schedule + n.at)}
-      <li><a class="quiet cut" href={href(n)} title={n.workflow || n.task}>{n.schedule}</a><span class="soft"><Time at={n.at} /></span></li>
+      <li>
+        <a class="quiet cut" href={href(n)} title={n.workflow || n.task}>{n.schedule}</a><span class="soft">
+          <Time at={n.at} />
+        </span>
+      </li>
     {:else}
       <li class="soft">Nothing is scheduled.</li>
     {/each}

@@ -13,12 +13,22 @@
     ['Failed', 'failure', 'failure'],
     ['Succeeded', 'success', 'success'],
   ];
-  const series = $derived(history.all && STATES.map(([name, tone, key]) => ({ name, tone, values: history.column(key), sum: about(ended[key]) })));
+  const series = $derived(
+    history.all &&
+      STATES.map(([name, tone, key]) => ({ name, tone, values: history.column(key), sum: about(ended[key]) })),
+  );
 </script>
 
 <div>
   {#if history.all}
-    <Chart title="Finished tasks" at={history.at} {series} bars height={132} onselect={(from, to) => times.fix(from, to)} />
+    <Chart
+      title="Finished tasks"
+      at={history.at}
+      {series}
+      bars
+      height={132}
+      onselect={(from, to) => times.fix(from, to)}
+    />
   {:else if history.fault}
     <p class="fault" role="alert">{history.fault}</p>
   {:else}

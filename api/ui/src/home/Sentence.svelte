@@ -6,7 +6,9 @@
   // The answer in words. Each number leads to the list that it counts.
   let { now, unused } = $props();
 
-  const when = $derived(times.name ? `In the ${times.label.toLowerCase()}` : `From ${times.at(now.since)} to ${times.at(now.until)}`);
+  const when = $derived(
+    times.name ? `In the ${times.label.toLowerCase()}` : `From ${times.at(now.since)} to ${times.at(now.until)}`,
+  );
   const reasons = $derived(now.failures.length);
   const failed = $derived(now.failures.reduce((sum, f) => sum + f.count, 0));
 </script>
@@ -15,7 +17,10 @@
   {#if unused}
     Windrow is ready.
   {:else if failed}
-    <a class="failed" href={route.href('tasks', '', { state: 'failure', open: 'true' })}>{now.failures_truncated ? 'At least ' : ''}{many(failed, 'failure')}</a> {failed === 1 ? 'is' : 'are'} open{#if failed > 1}, for {many(reasons, 'reason')}{/if}.
+    <a class="failed" href={route.href('tasks', '', { state: 'failure', open: 'true' })}>
+      {now.failures_truncated ? 'At least ' : ''}{many(failed, 'failure')}
+    </a>
+    {failed === 1 ? 'is' : 'are'} open{#if failed > 1}, for {many(reasons, 'reason')}{/if}.
   {:else if now.problems.some((p) => p.severity === 'error')}
     No failure is open, but the cluster needs attention.
   {:else}
@@ -26,8 +31,15 @@
   {:else}
     <span>
       {when}, <a href={route.href('tasks', '', { state: 'success' })}>{many(now.ended.success, 'task')} succeeded</a>.
-      {#if now.waiting}<a href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>{count(now.waiting)} {now.waiting === 1 ? 'is' : 'are'} waiting</a>{:else}0 are waiting{/if}
-      and <a href={route.href('tasks', '', { state: 'started' })}>{count(now.running)} {now.running === 1 ? 'is' : 'are'} running</a>.
+      {#if now.waiting}<a href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>
+          {count(now.waiting)}
+          {now.waiting === 1 ? 'is' : 'are'} waiting
+        </a>{:else}0 are waiting{/if}
+      and
+      <a href={route.href('tasks', '', { state: 'started' })}>
+        {count(now.running)}
+        {now.running === 1 ? 'is' : 'are'} running
+      </a>.
     </span>
   {/if}
 </h1>

@@ -22,7 +22,9 @@ PY
 
 <section class="card" aria-labelledby="start">
   <h2 id="start">Run your first task</h2>
-  <p class="soft">A task is a Python function. Upload one and run it, and it appears here. JavaScript and WebAssembly work, too.</p>
+  <p class="soft">
+    A task is a Python function. Upload one and run it, and it appears here. JavaScript and WebAssembly work, too.
+  </p>
   <div>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <pre tabindex="0" role="region" aria-label="Commands">{commands}</pre>

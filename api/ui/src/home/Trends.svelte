@@ -8,9 +8,22 @@
 
   const lines = (key) => [
     { name: 'p50 ≈', tone: 'running', values: history.column(key, 'p50'), sum: span(history.total[key]?.p50) || '–' },
-    { name: 'p95 ≈', tone: 'running', faint: true, values: history.column(key, 'p95'), sum: span(history.total[key]?.p95) || '–' },
+    {
+      name: 'p95 ≈',
+      tone: 'running',
+      faint: true,
+      values: history.column(key, 'p95'),
+      sum: span(history.total[key]?.p95) || '–',
+    },
   ];
-  const total = $derived([{ name: 'finished attempts', tone: 'success', values: history.all?.map((b) => b.busy_ms || null), sum: span(history.total.busy_ms || null) || '–' }]);
+  const total = $derived([
+    {
+      name: 'finished attempts',
+      tone: 'success',
+      values: history.all?.map((b) => b.busy_ms || null),
+      sum: span(history.total.busy_ms || null) || '–',
+    },
+  ]);
   const onselect = (from, to) => times.fix(from, to);
 </script>
 

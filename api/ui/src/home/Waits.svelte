@@ -13,7 +13,11 @@
 </script>
 
 {#if waits.length}
-  <Section title="Waiting to start" count={waits.length < LISTED ? '' : `the ${LISTED} largest groups`} href={route.href('tasks', '', { state: 'pending,retry,deferred' })}>
+  <Section
+    title="Waiting to start"
+    count={waits.length < LISTED ? '' : `the ${LISTED} largest groups`}
+    href={route.href('tasks', '', { state: 'pending,retry,deferred' })}
+  >
     <ul>
       {#each waits as w (w.reason + w.name + w.queue)}
         <li><a href={href(w)} aria-label={many(w.count, 'waiting task')}>{about(w.count)}</a><span>{text(w)}</span></li>

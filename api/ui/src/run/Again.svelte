@@ -19,9 +19,26 @@
   let fault = $state('');
   let busy = $state(false);
 
-  const path = $derived(run && `runs/${encodeURIComponent(run.id)}${node ? `/tasks/${encodeURIComponent(node)}` : ''}/clear`);
-  const options = $derived({ failed_only: failed || undefined, ...(node && { upstream: upstream || undefined, downstream }) });
-  const command = $derived(run && ['windrow run retry', brief(run.id), node, node ? failed && '--failed' : !failed && '--all', node && upstream && '--upstream', node && !downstream && '--alone'].filter(Boolean).join(' '));
+  const path = $derived(
+    run && `runs/${encodeURIComponent(run.id)}${node ? `/tasks/${encodeURIComponent(node)}` : ''}/clear`,
+  );
+  const options = $derived({
+    failed_only: failed || undefined,
+    ...(node && { upstream: upstream || undefined, downstream }),
+  });
+  const command = $derived(
+    run &&
+      [
+        'windrow run retry',
+        brief(run.id),
+        node,
+        node ? failed && '--failed' : !failed && '--all',
+        node && upstream && '--upstream',
+        node && !downstream && '--alone',
+      ]
+        .filter(Boolean)
+        .join(' '),
+  );
 
   export function ask(of, name = '') {
     [run, node, downstream, upstream, failed, nodes, fault] = [of, name, true, false, false, undefined, ''];
@@ -54,7 +71,12 @@
   }
 </script>
 
-<Dialog open={Boolean(run)} title={node ? `Run ${node} again` : 'Run all steps again'} text="The steps run in the same run, with the same parameters and the current version of the code." onclose={() => (run = undefined)}>
+<Dialog
+  open={Boolean(run)}
+  title={node ? `Run ${node} again` : 'Run all steps again'}
+  text="The steps run in the same run, with the same parameters and the current version of the code."
+  onclose={() => (run = undefined)}
+>
   <form class="dialog-form" onsubmit={start}>
     {#if node}
       <label><input type="checkbox" bind:checked={downstream} />Include downstream steps</label>

@@ -20,7 +20,11 @@
   async function save(event) {
     event.preventDefault();
     try {
-      await client.fetch(`runs/${encodeURIComponent(run.id)}/note`, { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ note }) });
+      await client.fetch(`runs/${encodeURIComponent(run.id)}/note`, {
+        method: 'PUT',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify({ note }),
+      });
       await ondone();
       toasts.show('Saved the note');
       editing = false;
@@ -29,18 +33,37 @@
     }
   }
 
-  const STARTED = { manual: 'Manually', scheduled: 'By its schedule', backfill: 'By a backfill', child: 'By another task', asset: 'By an asset event' };
+  const STARTED = {
+    manual: 'Manually',
+    scheduled: 'By its schedule',
+    backfill: 'By a backfill',
+    child: 'By another task',
+    asset: 'By an asset event',
+  };
   const zone = $derived(inZone(run.timezone));
   const facts = $derived(
     [
       ['Started', run.started_by ? `By ${run.started_by}` : (STARTED[run.type] ?? run.type)],
       ['Logical date', run.logical_date && zone.exact(run.logical_date)],
-      ['Data interval', run.data_interval_end > run.data_interval_start && `${zone.date(run.data_interval_start)} to ${zone.date(run.data_interval_end)}`],
+      [
+        'Data interval',
+        run.data_interval_end > run.data_interval_start &&
+          `${zone.date(run.data_interval_start)} to ${zone.date(run.data_interval_end)}`,
+      ],
       ['Created', times.exact(run.created_at)],
       ['Finished', times.exact(run.finished_at)],
-      ['Waited in the queue', !run.cleared && run.started_at && span(Date.parse(run.started_at) - Date.parse(run.created_at))],
+      [
+        'Waited in the queue',
+        !run.cleared && run.started_at && span(Date.parse(run.started_at) - Date.parse(run.created_at)),
+      ],
       [run.workflow ? 'Steps' : 'Tasks', count(run.task_count)],
-      ['Labels', run.labels && Object.entries(run.labels).map(([k, v]) => `${k}=${v}`).join(', ')],
+      [
+        'Labels',
+        run.labels &&
+          Object.entries(run.labels)
+            .map(([k, v]) => `${k}=${v}`)
+            .join(', '),
+      ],
       ['Kept until', times.exact(run.removed_at)],
     ].filter(([, v]) => v),
   );
@@ -51,12 +74,22 @@
   <dl class="facts">
     <dt>ID</dt>
     <dd><span class="mono">{run.id}</span> <Copy text={run.id} label="Copy ID" /></dd>
-    {#if run.workflow}<dt>Workflow</dt><dd><a href={route.href('workflows', run.workflow, { view: 'definition', version: run.version })}>{run.workflow}, version {run.version} of its definition</a></dd>{/if}
-    {#if run.modules}<dt>{run.cleared && !run.finished_at ? 'Code from now on' : 'Code'}</dt><dd>{run.modules.join(', ')}</dd>{/if}
-    {#if run.schedule}<dt>Schedule</dt><dd><a href={route.href('calendar', run.schedule)}>{run.schedule}</a></dd>{/if}
-    {#if run.parent}<dt>Started by</dt><dd><a href={route.href('tasks', run.parent)}>the task that contains it</a></dd>{/if}
-    {#if run.cause}<dt>Cause</dt><dd><a href={route.href('tasks', run.cause)}>the task that failed</a></dd>{/if}
-    {#each facts as [name, value] (name)}<dt>{name}</dt><dd>{value}</dd>{/each}
+    {#if run.workflow}<dt>Workflow</dt>
+      <dd>
+        <a href={route.href('workflows', run.workflow, { view: 'definition', version: run.version })}>
+          {run.workflow}, version {run.version} of its definition
+        </a>
+      </dd>{/if}
+    {#if run.modules}<dt>{run.cleared && !run.finished_at ? 'Code from now on' : 'Code'}</dt>
+      <dd>{run.modules.join(', ')}</dd>{/if}
+    {#if run.schedule}<dt>Schedule</dt>
+      <dd><a href={route.href('calendar', run.schedule)}>{run.schedule}</a></dd>{/if}
+    {#if run.parent}<dt>Started by</dt>
+      <dd><a href={route.href('tasks', run.parent)}>the task that contains it</a></dd>{/if}
+    {#if run.cause}<dt>Cause</dt>
+      <dd><a href={route.href('tasks', run.cause)}>the task that failed</a></dd>{/if}
+    {#each facts as [name, value] (name)}<dt>{name}</dt>
+      <dd>{value}</dd>{/each}
     <TraceLink of={run} />
     {#if run.workflow}
       <dt>Note</dt>
@@ -64,10 +97,19 @@
         {#if editing}
           <form onsubmit={save}>
             <textarea rows="3" maxlength="4000" aria-label="Note" bind:value={note}></textarea>
-            <div class="buttons"><button class="main">Save</button><button type="button" onclick={() => (editing = false)}>Cancel</button></div>
+            <div class="buttons">
+              <button class="main">Save</button><button type="button" onclick={() => (editing = false)}>Cancel</button>
+            </div>
           </form>
         {:else}
-          {run.note || '–'}{#if run.note_by}<span class="soft">&ensp;by {run.note_by}</span>{/if} <button class="plain icon small" aria-label="Edit the note" onclick={() => ([note, editing] = [run.note ?? '', true])}><Pencil size={14} /></button>
+          {run.note || '–'}{#if run.note_by}<span class="soft">&ensp;by {run.note_by}</span>{/if}
+          <button
+            class="plain icon small"
+            aria-label="Edit the note"
+            onclick={() => ([note, editing] = [run.note ?? '', true])}
+          >
+            <Pencil size={14} />
+          </button>
         {/if}
       </dd>
     {/if}

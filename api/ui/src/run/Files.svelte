@@ -14,7 +14,8 @@
     void finished; // load the list again when a step or the run ends
     return client.get(`${path}/files`);
   });
-  const download = (file) => client.download(file.path.split('/').pop(), `${path}/file`, { path: file.path }).catch((f) => toasts.fail(f));
+  const download = (file) =>
+    client.download(file.path.split('/').pop(), `${path}/file`, { path: file.path }).catch((f) => toasts.fail(f));
 </script>
 
 {#await list then { files }}
@@ -24,13 +25,17 @@
       <ul>
         {#each files.slice(0, SHOWN) as file (file.path)}
           <li>
-            <button class="plain icon small" aria-label="Download {file.path}" onclick={() => download(file)}><Download size={14} /></button>
+            <button class="plain icon small" aria-label="Download {file.path}" onclick={() => download(file)}>
+              <Download size={14} />
+            </button>
             <span class="mono">{file.path}</span>
             <span class="soft">{bytes(file.size)}</span>
           </li>
         {/each}
       </ul>
-      {#if files.length > SHOWN}<p class="soft">To list all {count(files.length)} files, use <code>windrow run files</code>.</p>{/if}
+      {#if files.length > SHOWN}<p class="soft">
+          To list all {count(files.length)} files, use <code>windrow run files</code>.
+        </p>{/if}
     </section>
   {/if}
 {:catch fault}

@@ -10,7 +10,11 @@
   let all = $state(false);
 
   const shown = $derived(all ? items.first : items.first.slice(0, FIRST));
-  const summary = $derived([items.failed && `${count(items.failed)} failed`, `${count(items.succeeded)} of ${count(items.total)} succeeded`].filter(Boolean).join(', '));
+  const summary = $derived(
+    [items.failed && `${count(items.failed)} failed`, `${count(items.succeeded)} of ${count(items.total)} succeeded`]
+      .filter(Boolean)
+      .join(', '),
+  );
 </script>
 
 <section aria-label="Items">
@@ -19,7 +23,9 @@
     {#each shown as { index, task } (index)}
       <li>
         <span class="soft n">{index}</span>
-        <a class="quiet cut" href={route.href('tasks', task.id)} title={task.arguments}>{task.arguments || task.task}</a>
+        <a class="quiet cut" href={route.href('tasks', task.id)} title={task.arguments}>
+          {task.arguments || task.task}
+        </a>
         <State state={task.state} />
         {#if task.error}<p class="cut small" title={errorText(task.error)}>{errorText(task.error)}</p>{/if}
       </li>
@@ -28,7 +34,11 @@
   {#if shown.length < items.first.length}
     <button class="small" onclick={() => (all = true)}>Show {count(items.first.length - shown.length)} more</button>
   {:else if shown.length < items.total}
-    <p class="soft small">To find one of the others, <a href={route.href('tasks', '', { task: items.first[0]?.task.task })}>search the tasks</a> for its argument.</p>
+    <p class="soft small">
+      To find one of the others, <a href={route.href('tasks', '', { task: items.first[0]?.task.task })}>
+        search the tasks
+      </a> for its argument.
+    </p>
   {/if}
 </section>
 

@@ -31,15 +31,19 @@
   const abort = new AbortController();
   const reader = new RunLogs(client, abort.signal);
   const needed = $derived(search ? Infinity : want);
-  const read = (n) => reader.read(run.id, n, (done, of) => (progress = `${count(done)} of ${count(of)}`)).finally(() => (progress = ''));
+  const read = (n) =>
+    reader.read(run.id, n, (done, of) => (progress = `${count(done)} of ${count(of)}`)).finally(() => (progress = ''));
 
-  const touch = paced(async () => {
-    try {
-      if (!abort.signal.aborted) [got, fault] = [await read(needed), ''];
-    } catch (f) {
-      fault = f.message;
-    }
-  }, () => 0);
+  const touch = paced(
+    async () => {
+      try {
+        if (!abort.signal.aborted) [got, fault] = [await read(needed), ''];
+      } catch (f) {
+        fault = f.message;
+      }
+    },
+    () => 0,
+  );
   const end = $derived(runEnded(run.state) && run.finished_at);
   $effect(() => {
     void [needed, end]; // the effect depends on these
@@ -72,7 +76,14 @@
 </script>
 
 <div class="tools">
-  <input type="search" aria-label="Search the logs" placeholder="Search the logs" bind:value={search} spellcheck="false" autocomplete="off" />
+  <input
+    type="search"
+    aria-label="Search the logs"
+    placeholder="Search the logs"
+    bind:value={search}
+    spellcheck="false"
+    autocomplete="off"
+  />
   <button onclick={download} disabled={saving || !got?.logs.length}><Download />Download</button>
 </div>
 {#if fault}
@@ -90,16 +101,25 @@
     <h2>
       {#if t.state}<State state={t.state} />{/if}
       {#if t.retried}<span class="tag">retried or marked</span>{/if}
-      <a class="quiet cut" href={route.href('tasks', t.id)}>{t.name}{#if t.call}<span>{t.call}</span>{/if}</a>
+      <a class="quiet cut" href={route.href('tasks', t.id)}>
+        {t.name}{#if t.call}<span>{t.call}</span>{/if}
+      </a>
     </h2>
     {#if t.text}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre tabindex="0" role="log" aria-label="Log of {t.name}"><LogLines text={t.text} search={titled(t) ? '' : search} most={SHOWN} /></pre>
+      <pre tabindex="0" role="log" aria-label="Log of {t.name}"><LogLines
+          text={t.text}
+          search={titled(t) ? '' : search}
+          most={SHOWN}
+        /></pre>
     {/if}
   {/each}
 </section>
 {#if ready && (!got.whole || matches.length > want)}
-  <p><button onclick={() => (want += 4 * PAGE)}>Show more</button> <span class="soft">The first {count(want)} tasks are shown.</span></p>
+  <p>
+    <button onclick={() => (want += 4 * PAGE)}>Show more</button>
+    <span class="soft">The first {count(want)} tasks are shown.</span>
+  </p>
 {/if}
 
 <style>

@@ -59,7 +59,14 @@
   });
 
   // TaskBody shows the signals of a function.
-  const signal = $derived(node?.waits_for?.startsWith('signal ') && node.task.startsWith('windrow.') && !node.sensor?.workflow && !node.sensor?.asset ? node.waits_for.slice(7) : undefined);
+  const signal = $derived(
+    node?.waits_for?.startsWith('signal ') &&
+      node.task.startsWith('windrow.') &&
+      !node.sensor?.workflow &&
+      !node.sensor?.asset
+      ? node.waits_for.slice(7)
+      : undefined,
+  );
   const asks = $derived(node?.approval || signal);
   const to = (other) => route.href(route.section, route.id, { node: other });
 
@@ -82,23 +89,42 @@
 {#snippet links(label, names)}
   {#if names?.length}
     <dt>{label}</dt>
-    <dd>{#each names.slice(0, SHOWN) as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{names.length > SHOWN ? ` and ${names.length - SHOWN} more` : ''}</dd>
+    <dd>
+      {#each names.slice(0, SHOWN) as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{names.length > SHOWN
+        ? ` and ${names.length - SHOWN} more`
+        : ''}
+    </dd>
   {/if}
 {/snippet}
 
-<Panel label="Step" title={name} subtitle={node?.task?.startsWith('windrow.') ? '' : (node?.task ?? '')} state={asks ? 'asks' : node && shownState(node)} {onclose}>
+<Panel
+  label="Step"
+  title={name}
+  subtitle={node?.task?.startsWith('windrow.') ? '' : (node?.task ?? '')}
+  state={asks ? 'asks' : node && shownState(node)}
+  {onclose}
+>
   {#snippet actions()}
-    {#if node?.state === 'failure'}<button class="small" onclick={() => onagain(name)}><Again size={14} />Retry</button>{/if}
+    {#if node?.state === 'failure'}<button class="small" onclick={() => onagain(name)}>
+        <Again size={14} />Retry
+      </button>{/if}
     <Menu label="Actions of the step" items={menu} />
   {/snippet}
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if node}
     {#if asks && !ended(node.state)}
       {#key node.task_id}
-        <Answer request={node.approval ?? {}} {signal} path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`} ondone={answered} />
+        <Answer
+          request={node.approval ?? {}}
+          {signal}
+          path={signal ? `runs/${encodeURIComponent(run.id)}/signals/${encodeURIComponent(signal)}` : `${path}/answer`}
+          ondone={answered}
+        />
       {/key}
     {:else if node.waits_for === 'upstream' && node.upstream?.length}
-      <p>Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{others(node)}.</p>
+      <p>
+        Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{others(node)}.
+      </p>
     {/if}
     {#key node.task_id}
       <TaskBody id={node.task_id} brief sensor={node.sensor}>
@@ -110,11 +136,20 @@
       {@render links('Downstream', node.before)}
       {#if node.runs?.length && !node.items}
         <dt>{node.task === 'windrow.loop' ? 'Last iteration' : node.runs.length > 1 ? 'Child runs' : 'Child run'}</dt>
-        <dd>{#each node.runs.slice(0, SHOWN) as r, i (r)}{i ? ', ' : ''}<a href={route.href('runs', r)}>{node.runs.length > 1 ? i + 1 : 'Show its tasks'}</a>{/each}{node.runs.length > SHOWN ? ` and ${node.runs.length - SHOWN} more` : ''}</dd>
+        <dd>
+          {#each node.runs.slice(0, SHOWN) as r, i (r)}{i ? ', ' : ''}<a href={route.href('runs', r)}>
+              {node.runs.length > 1 ? i + 1 : 'Show its tasks'}
+            </a>{/each}{node.runs.length > SHOWN ? ` and ${node.runs.length - SHOWN} more` : ''}
+        </dd>
       {/if}
       {#if node.earlier?.length}
         <dt>Earlier</dt>
-        <dd class="earlier">{#each node.earlier as t (t.id)}<a class="quiet" href={route.href('tasks', t.id)}><State state={shownState(t)} /> <Time at={t.finished_at ?? t.created_at} /></a>{/each}</dd>
+        <dd class="earlier">
+          {#each node.earlier as t (t.id)}<a class="quiet" href={route.href('tasks', t.id)}>
+              <State state={shownState(t)} />
+              <Time at={t.finished_at ?? t.created_at} />
+            </a>{/each}
+        </dd>
       {/if}
     </dl>
   {/if}

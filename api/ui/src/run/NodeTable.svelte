@@ -14,7 +14,11 @@
   let by = $state('');
 
   const took = (r) => (r.to ? r.to - r.from : -1);
-  const ORDERS = { took: (a, b) => took(b) - took(a), node: (a, b) => a.node.localeCompare(b.node), state: (a, b) => label(a.shown).localeCompare(label(b.shown)) };
+  const ORDERS = {
+    took: (a, b) => took(b) - took(a),
+    node: (a, b) => a.node.localeCompare(b.node),
+    state: (a, b) => label(a.shown).localeCompare(label(b.shown)),
+  };
   const sorted = $derived(by ? rows.toSorted(ORDERS[by]) : rows);
 
   function outcome(r) {
@@ -28,26 +32,50 @@
 
 {#snippet head(name, text)}
   <th aria-sort={by === name ? (name === 'took' ? 'descending' : 'ascending') : undefined} class:n={name === 'took'}>
-    <button class="plain small" onclick={() => (by = by === name ? '' : name)}>{text}{by === name ? (name === 'took' ? ' ↓' : ' ↑') : ''}</button>
+    <button class="plain small" onclick={() => (by = by === name ? '' : name)}>
+      {text}{by === name ? (name === 'took' ? ' ↓' : ' ↑') : ''}
+    </button>
   </th>
 {/snippet}
 
 <table class="cards">
-  <thead><tr>{@render head('node', 'Step')}{@render head('state', 'State')}<th>Task</th><th>Started</th>{@render head('took', 'Duration')}<th>Outcome</th></tr></thead>
+  <thead>
+    <tr>
+      {@render head('node', 'Step')}{@render head('state', 'State')}<th>Task</th><th>Started</th>{@render head(
+        'took',
+        'Duration',
+      )}<th>Outcome</th>
+    </tr>
+  </thead>
   <tbody>
     {#each sorted.slice(0, want) as r (r.node)}
       <tr aria-current={r.node === node ? 'true' : undefined}>
-        <td><a class="quiet" href={href(r)}>{r.node}</a>{#if bundles?.get(r.node)?.count}<span class="tag">×{count(bundles.get(r.node).count)}</span>{/if}{#if r.callback}<span class="tag">callback</span>{/if}</td>
+        <td>
+          <a class="quiet" href={href(r)}>{r.node}</a>{#if bundles?.get(r.node)?.count}<span class="tag">
+              ×{count(bundles.get(r.node).count)}
+            </span>{/if}{#if r.callback}<span class="tag">callback</span>{/if}
+        </td>
         <td data-label="State"><State state={r.shown} /></td>
-        <td class="soft" data-label="Task">{r.task?.startsWith('windrow.') ? r.task.slice('windrow.'.length) : r.task}</td>
-        <td class="soft" data-label="Started" title={times.exact(r.from)}>{r.from === undefined ? '' : r.from > start ? `+${span(r.from - start)}` : '0 s'}</td>
-        <td class="n" data-label="Duration">{tookText(r)}{#if r.attempt > 1}<span class="tag">attempt {r.attempt}</span>{/if}</td>
-        <td class="outcome" class:bad={r.error} data-label="Outcome"><span class="cut" title={outcome(r)}>{outcome(r)}</span></td>
+        <td class="soft" data-label="Task">
+          {r.task?.startsWith('windrow.') ? r.task.slice('windrow.'.length) : r.task}
+        </td>
+        <td class="soft" data-label="Started" title={times.exact(r.from)}>
+          {r.from === undefined ? '' : r.from > start ? `+${span(r.from - start)}` : '0 s'}
+        </td>
+        <td class="n" data-label="Duration">
+          {tookText(r)}{#if r.attempt > 1}<span class="tag">attempt {r.attempt}</span>{/if}
+        </td>
+        <td class="outcome" class:bad={r.error} data-label="Outcome">
+          <span class="cut" title={outcome(r)}>{outcome(r)}</span>
+        </td>
       </tr>
     {/each}
   </tbody>
 </table>
-{#if sorted.length > want}<p><button onclick={() => (want += 5 * PAGE)}>Show more</button> <span class="soft">{count(want)} of {count(sorted.length)}</span></p>{/if}
+{#if sorted.length > want}<p>
+    <button onclick={() => (want += 5 * PAGE)}>Show more</button>
+    <span class="soft">{count(want)} of {count(sorted.length)}</span>
+  </p>{/if}
 
 <style>
   th button {

@@ -21,8 +21,12 @@
 
   const run = $derived(view.run);
   const only = $derived(route.query.only);
-  const states = $derived([...Map.groupBy(timeline.rows, (r) => r.shown)].map(([state, rows]) => ({ state, count: rows.length })));
-  const rows = $derived(timeline.rows.filter((r) => (!only || r.shown === only) && r.node.toLowerCase().includes(search.toLowerCase())));
+  const states = $derived(
+    [...Map.groupBy(timeline.rows, (r) => r.shown)].map(([state, rows]) => ({ state, count: rows.length })),
+  );
+  const rows = $derived(
+    timeline.rows.filter((r) => (!only || r.shown === only) && r.node.toLowerCase().includes(search.toLowerCase())),
+  );
   const href = (r) => (run.workflow ? route.href('runs', run.id, { node: r.node }) : route.href('tasks', r.task_id));
 
   // The workflow can be deleted while its runs are kept.
@@ -30,16 +34,34 @@
     if (shown !== 'graph' || plan) return;
     client.exact(`runs/${encodeURIComponent(run.id)}/workflow`).then(
       (w) => (plan = planOf(w)),
-      () => (plan = planOf({ definition: { tasks: Object.fromEntries(view.tasks.map((t) => [t.node, { task: t.task }])) }, upstream: run.upstream })),
+      () =>
+        (plan = planOf({
+          definition: { tasks: Object.fromEntries(view.tasks.map((t) => [t.node, { task: t.task }])) },
+          upstream: run.upstream,
+        })),
     );
   });
 </script>
 
 {#if timeline.rows.length > MANY || only}
   <div class="filter" role="search" aria-label="Filter steps">
-    <input type="search" aria-label="Find steps" placeholder="Find steps" bind:value={search} spellcheck="false" autocomplete="off" />
+    <input
+      type="search"
+      aria-label="Find steps"
+      placeholder="Find steps"
+      bind:value={search}
+      spellcheck="false"
+      autocomplete="off"
+    />
     {#each states as s (s.state)}
-      <a class="button small t-{tone(s.state)}" class:on={s.state === only} href={route.href('runs', run.id, { only: s.state === only ? '' : s.state })} aria-current={s.state === only ? 'true' : undefined}><i></i>{label(s.state)} <span>{about(s.count)}</span></a>
+      <a
+        class="button small t-{tone(s.state)}"
+        class:on={s.state === only}
+        href={route.href('runs', run.id, { only: s.state === only ? '' : s.state })}
+        aria-current={s.state === only ? 'true' : undefined}
+      >
+        <i></i>{label(s.state)} <span>{about(s.count)}</span>
+      </a>
     {/each}
   </div>
 {/if}
@@ -48,7 +70,14 @@
 {:else if shown === 'table'}
   <NodeTable {rows} start={timeline.start} bundles={view.bundles} node={route.query.node} {href} />
 {:else if plan}
-  <Graph {plan} {rows} all={timeline.rows} bundles={view.bundles} node={route.query.node} href={(n) => route.href('runs', run.id, { node: n })} />
+  <Graph
+    {plan}
+    {rows}
+    all={timeline.rows}
+    bundles={view.bundles}
+    node={route.query.node}
+    href={(n) => route.href('runs', run.id, { node: n })}
+  />
 {:else}
   <Skeleton />
 {/if}

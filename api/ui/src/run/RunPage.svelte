@@ -37,10 +37,15 @@
 
   const run = $derived(view.run);
   const over = $derived(run && runEnded(run.state));
-  const timeline = $derived(run && timelineOf(run, view.tasks, over ? Date.parse(run.finished_at) : Math.max(times.now, Date.now())));
+  const timeline = $derived(
+    run && timelineOf(run, view.tasks, over ? Date.parse(run.finished_at) : Math.max(times.now, Date.now())),
+  );
   const said = $derived(run && sentence(run, timeline.rows, Math.max(times.now, Date.now())));
   const asked = $derived(over ? [] : view.tasks.filter((t) => t.approval));
-  const failed = $derived((run?.partial && run.state === 'failed') || view.tasks.some((t) => t.state === 'failure' || t.state === 'upstream_failed'));
+  const failed = $derived(
+    (run?.partial && run.state === 'failed') ||
+      view.tasks.some((t) => t.state === 'failure' || t.state === 'upstream_failed'),
+  );
   const name = $derived(run?.workflow ?? run?.parent_node ?? (run ? `A ${run.kind}` : 'Run'));
 
   const VIEWS = $derived([
@@ -51,12 +56,17 @@
     { name: 'details', text: 'Details' },
   ]);
   const shown = $derived(VIEWS.some((v) => v.name === route.query.view) ? route.query.view : 'timeline');
-  const tabs = $derived(VIEWS.map((v) => ({ ...v, href: route.href('runs', id, { view: v.name === 'timeline' ? '' : v.name }) })));
+  const tabs = $derived(
+    VIEWS.map((v) => ({ ...v, href: route.href('runs', id, { view: v.name === 'timeline' ? '' : v.name }) })),
+  );
 
   const menu = $derived(
     run
       ? [
-          !over && (run.paused ? { text: 'Resume', icon: Play, run: () => steerRun(run, 'resume', view.refresh) } : { text: 'Pause', icon: Pause, run: () => steerRun(run, 'pause', view.refresh) }),
+          !over &&
+            (run.paused
+              ? { text: 'Resume', icon: Play, run: () => steerRun(run, 'resume', view.refresh) }
+              : { text: 'Pause', icon: Pause, run: () => steerRun(run, 'pause', view.refresh) }),
           run.workflow && { text: 'Run all steps again …', icon: Retry, run: () => again.ask(run) },
           !over && { text: 'Cancel the run', icon: Cancel, danger: true, run: () => cancelRun(run, view.refresh) },
           over && { text: 'Delete', icon: Trash, danger: true, run: () => deleteRun(run, () => route.go('runs')) },
@@ -79,26 +89,52 @@
       {#if run}
         <header>
           <nav aria-label="Path">
-            {#if run.workflow}<a href={route.href('workflows', run.workflow)}>{run.workflow}</a>{:else if run.parent_run}<a href={route.href('runs', run.parent_run, { node: run.parent_node })}>Step {run.parent_node}</a>{:else}<a href={route.href('runs')}>Runs</a>{/if}
+            {#if run.workflow}<a href={route.href('workflows', run.workflow)}>
+                {run.workflow}
+              </a>{:else if run.parent_run}<a href={route.href('runs', run.parent_run, { node: run.parent_node })}>
+                Step {run.parent_node}
+              </a>{:else}<a href={route.href('runs')}>Runs</a>{/if}
             <span aria-hidden="true">/</span>
             <span {@attach times.hint(run.logical_date ?? run.created_at)}>{times.runDate(run)}</span>
             {#if run.type && run.type !== 'scheduled'}<span class="tag">{run.type}</span>{/if}
             {#if run.late}<span class="tag t-retry">Late</span>{/if}
           </nav>
           <div class="buttons">
-            {#if run.workflow && failed}<button class="main" onclick={() => retryFailed(run, view.refresh)}><Retry />Retry failed</button>{/if}
-            {#if run.workflow}<button onclick={() => start.ask(run.workflow, run)}><Again />Run again<span class="wide"> with changes</span></button>{/if}
+            {#if run.workflow && failed}<button class="main" onclick={() => retryFailed(run, view.refresh)}>
+                <Retry />Retry failed
+              </button>{/if}
+            {#if run.workflow}<button onclick={() => start.ask(run.workflow, run)}>
+                <Again />Run again<span class="wide"> with changes</span>
+              </button>{/if}
             {#if !over}<button onclick={() => cancelRun(run, view.refresh)}><Cancel />Cancel</button>{/if}
             <Menu label="Actions of the run" items={menu} />
           </div>
         </header>
-        <h1 class="t-{run.state === 'failed' ? 'failure' : run.rejected ? 'retry' : run.state === 'success' ? 'success' : 'running'}">{said.text}</h1>
+        <h1
+          class="t-{run.state === 'failed'
+            ? 'failure'
+            : run.rejected
+              ? 'retry'
+              : run.state === 'success'
+                ? 'success'
+                : 'running'}"
+        >
+          {said.text}
+        </h1>
         {#if said.reason}<p class="reason">{said.reason}</p>{/if}
         {#each asked as t (t.task_id)}
-          <div class="ask"><Answer request={t.approval} path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer" ondone={(verb) => answered(t, verb)} /></div>
+          <div class="ask">
+            <Answer
+              request={t.approval}
+              path="runs/{encodeURIComponent(id)}/tasks/{encodeURIComponent(t.node)}/answer"
+              ondone={(verb) => answered(t, verb)}
+            />
+          </div>
         {/each}
         {#if view.fault}<p class="fault" role="alert">{view.fault}</p>{/if}
-        {#if run.partial}<p class="soft">This summary, the timeline and the table cover only the first {count(view.tasks.length)} tasks.</p>{/if}
+        {#if run.partial}<p class="soft">
+            This summary, the timeline and the table cover only the first {count(view.tasks.length)} tasks.
+          </p>{/if}
         <Tabs label="Views" {tabs} current={shown} />
         {#if shown === 'details'}
           <Facts {run} ondone={view.refresh} />
@@ -119,7 +155,12 @@
   </div>
   {#if run?.workflow && route.query.node}
     {#key route.query.node}
-      <NodePanel {run} name={route.query.node} onclose={() => route.go('runs', id, { node: '' }, true)} onagain={(n) => again.ask(run, n)} />
+      <NodePanel
+        {run}
+        name={route.query.node}
+        onclose={() => route.go('runs', id, { node: '' }, true)}
+        onagain={(n) => again.ask(run, n)}
+      />
     {/key}
   {/if}
 </div>

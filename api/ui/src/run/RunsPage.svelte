@@ -31,7 +31,7 @@
   const anyAge = $derived(filter.state && !runEnded(filter.state) && !route.query.range && !route.query.since);
   $effect(() => {
     const query = { ...(!anyAge && times.query), ...filter, modules: true, top_level: parts ? undefined : true };
-    route.namespace, client.token;
+    (route.namespace, client.token);
     if (route.id) return undefined;
     untrack(() => runs.show(query));
     const off = changes.on({ events: (list) => list.some((s) => s.runs?.length) && runs.touch(), reset: runs.touch });
@@ -41,10 +41,16 @@
     };
   });
 
-  const name = (r) => r.workflow ?? (r.calls?.length ? `${r.calls.slice(0, 2).join(', ')}${r.calls.length > 2 ? ', …' : ''}` : r.kind);
+  const name = (r) =>
+    r.workflow ?? (r.calls?.length ? `${r.calls.slice(0, 2).join(', ')}${r.calls.length > 2 ? ', …' : ''}` : r.kind);
   // How a run came about: the kind of a canvas, or who started a workflow.
   const origin = (r) => (r.workflow ? ['backfill', 'manual'].find((t) => t === r.type) : r.kind);
-  const reason = (r) => (r.error ? `${r.failed_node ? `${r.failed_node}: ` : ''}${errorText(r.error)}` : r.rejected ? `Rejected in ${r.rejected.join(', ')}` : '');
+  const reason = (r) =>
+    r.error
+      ? `${r.failed_node ? `${r.failed_node}: ` : ''}${errorText(r.error)}`
+      : r.rejected
+        ? `Rejected in ${r.rejected.join(', ')}`
+        : '';
 </script>
 
 {#if route.id}
@@ -52,26 +58,52 @@
     <RunPage id={route.id} />
   {/key}
 {:else}
-  <Page title={filter.workflow ? `Runs of ${filter.workflow}` : 'Runs'} up={{ text: filter.workflow || 'Workflows', href: route.href('workflows', filter.workflow) }}>
+  <Page
+    title={filter.workflow ? `Runs of ${filter.workflow}` : 'Runs'}
+    up={{ text: filter.workflow || 'Workflows', href: route.href('workflows', filter.workflow) }}
+  >
     <form role="search" aria-label="Filter runs" onsubmit={(e) => e.preventDefault()}>
       {#each STATES as s (s)}
-        <a class="button small" href={route.href('runs', '', { run: s })} aria-current={(filter.state ?? '') === s ? 'true' : undefined}>{s ? label(s) : 'All'}</a>
+        <a
+          class="button small"
+          href={route.href('runs', '', { run: s })}
+          aria-current={(filter.state ?? '') === s ? 'true' : undefined}
+        >
+          {s ? label(s) : 'All'}
+        </a>
       {/each}
-      <select class="small" aria-label="Kind" value={filter.kind ?? ''} onchange={(e) => set({ kind: e.currentTarget.value })}>
+      <select
+        class="small"
+        aria-label="Kind"
+        value={filter.kind ?? ''}
+        onchange={(e) => set({ kind: e.currentTarget.value })}
+      >
         <option value="">All kinds</option>
         {#each KINDS as k (k)}<option value={k}>{k}</option>{/each}
       </select>
-      {#if !filter.workflow}<label><input type="checkbox" checked={parts} onchange={(e) => set({ parts: e.currentTarget.checked ? 'all' : '' })} />Include runs inside other runs</label>{/if}
+      {#if !filter.workflow}<label>
+          <input
+            type="checkbox"
+            checked={parts}
+            onchange={(e) => set({ parts: e.currentTarget.checked ? 'all' : '' })}
+          />Include runs inside other runs
+        </label>{/if}
       <span class="soft small">Created: {anyAge ? 'at any time' : times.label}</span>
     </form>
     {#if runs.fault}<p class="fault" role="alert">{runs.fault}</p>{/if}
     {#if runs.items.length}
       <table class="cards">
-        <thead><tr><th>Run</th><th>State</th><th>Date</th><th class="n">Duration</th><th>Reason</th><th>Created</th></tr></thead>
+        <thead>
+          <tr><th>Run</th><th>State</th><th>Date</th><th class="n">Duration</th><th>Reason</th><th>Created</th></tr>
+        </thead>
         <tbody>
           {#each runs.items as r (r.id)}
             <tr>
-              <td class="name"><a class="quiet" href={route.href('runs', r.id)}>{name(r)}</a>{#if origin(r)}<span class="tag">{origin(r)}</span>{/if}{#if r.cleared}<span class="tag">retried or marked</span>{/if}</td>
+              <td class="name">
+                <a class="quiet" href={route.href('runs', r.id)}>{name(r)}</a>{#if origin(r)}<span class="tag">
+                    {origin(r)}
+                  </span>{/if}{#if r.cleared}<span class="tag">retried or marked</span>{/if}
+              </td>
               <td data-label="State"><State state={r.paused && !runEnded(r.state) ? 'paused' : r.state} /></td>
               <td class="soft" data-label="Date">{r.logical_date ? times.runDate(r) : ''}</td>
               <td class="n soft" data-label="Duration">{r.state === 'queued' ? '' : span(took(r, times.now))}</td>
@@ -88,8 +120,19 @@
       <p class="soft">None of the newest runs matches. Older ones were not searched.</p>
       {#if runs.more}<More list={runs} />{/if}
     {:else if !runs.fault}
-      <Empty icon={Flow} title={any ? 'No runs match' : 'No runs in this time'} text={any ? 'No run in this time range matches the filters.' : 'Start a workflow, submit a canvas, or choose a longer time range.'}>
-        {#if any}<button onclick={() => set({ run: '', kind: '', workflow: '' })}>Clear filters</button>{:else}<a class="button main" href={route.href('workflows')}>Start a workflow</a>{/if}
+      <Empty
+        icon={Flow}
+        title={any ? 'No runs match' : 'No runs in this time'}
+        text={any
+          ? 'No run in this time range matches the filters.'
+          : 'Start a workflow, submit a canvas, or choose a longer time range.'}
+      >
+        {#if any}<button onclick={() => set({ run: '', kind: '', workflow: '' })}>Clear filters</button>{:else}<a
+            class="button main"
+            href={route.href('workflows')}
+          >
+            Start a workflow
+          </a>{/if}
       </Empty>
     {/if}
   </Page>

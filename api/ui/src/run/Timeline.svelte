@@ -22,20 +22,38 @@
   const narrow = $derived(width < 620);
   const ROW = $derived(narrow ? 50 : 34);
   // Tasks that wait for a slot count, too. Nodes that wait for a person do not.
-  const busy = $derived(timeline.rows.filter((r) => !r.idle && (r.ready ?? r.from) !== undefined).map((r) => [r.ready ?? r.from, r.to ?? timeline.end]));
+  const busy = $derived(
+    timeline.rows
+      .filter((r) => !r.idle && (r.ready ?? r.from) !== undefined)
+      .map((r) => [r.ready ?? r.from, r.to ?? timeline.end]),
+  );
   // Items that a retry has kept are older than their step.
-  const items = $derived([...(bundles?.values() ?? [])].flatMap((b) => b.items.map((m) => [m.from, m.to ?? timeline.end])));
-  const axis = $derived(axisOf(timeline.start, timeline.end, [...busy, ...items], Math.max(4, Math.floor((width - (narrow ? 0 : 340)) / 90))));
+  const items = $derived(
+    [...(bundles?.values() ?? [])].flatMap((b) => b.items.map((m) => [m.from, m.to ?? timeline.end])),
+  );
+  const axis = $derived(
+    axisOf(
+      timeline.start,
+      timeline.end,
+      [...busy, ...items],
+      Math.max(4, Math.floor((width - (narrow ? 0 : 340)) / 90)),
+    ),
+  );
   const first = $derived(Math.max(0, Math.min(Math.floor(scroll / ROW), rows.length) - AROUND));
   const seen = $derived(rows.slice(first, Math.ceil((scroll + height) / ROW) + AROUND));
 
   // From each node of the critical path to the next one: {x, from, rows}.
   const steps = $derived.by(() => {
     const path = rows.map((r, i) => ({ ...r, i })).filter((r) => r.critical);
-    return path.slice(1).map((r, n) => ({ node: r.node, x: axis.at(path[n].to), from: path[n].i, rows: r.i - path[n].i }));
+    return path
+      .slice(1)
+      .map((r, n) => ({ node: r.node, x: axis.at(path[n].to), from: path[n].i, rows: r.i - path[n].i }));
   });
 
-  const short = (ms) => span(ms).replace('.0 ', ' ').replace(/ 0 (s|min)$/, '');
+  const short = (ms) =>
+    span(ms)
+      .replace('.0 ', ' ')
+      .replace(/ 0 (s|min)$/, '');
   // A shortened pause has a label of its own.
   const free = (t) => !axis.breaks.some((b) => Math.abs(b.x - t.x) * width < 60);
   const percent = (x) => `${(x * 100).toFixed(3)}%`;
@@ -49,7 +67,10 @@
     const failed = items.filter((x) => x.state === 'failure').slice(0, LINES);
     const others = items.filter((x) => x.state !== 'failure').sort(byStart);
     const n = Math.min(LINES - failed.length, others.length);
-    return [...failed, ...Array.from({ length: n }, (_, i) => others[Math.round((i * (others.length - 1)) / Math.max(1, n - 1))])].sort(byStart);
+    return [
+      ...failed,
+      ...Array.from({ length: n }, (_, i) => others[Math.round((i * (others.length - 1)) / Math.max(1, n - 1))]),
+    ].sort(byStart);
   }
 </script>
 
@@ -57,42 +78,87 @@
   <div class="axis" aria-hidden="true">
     <span></span>
     <div class="scale">
-      {#each axis.ticks.filter(free) as t (t.ms)}<span style:left={percent(t.x)}>{t.ms ? short(t.ms) : times.clock(timeline.start)}</span>{/each}
-      {#each axis.breaks as b (b.from)}<span class="later" style:left={percent(b.x + b.width / 2)}>{span(b.to - b.from)}</span>{/each}
+      {#each axis.ticks.filter(free) as t (t.ms)}<span style:left={percent(t.x)}>
+          {t.ms ? short(t.ms) : times.clock(timeline.start)}
+        </span>{/each}
+      {#each axis.breaks as b (b.from)}<span class="later" style:left={percent(b.x + b.width / 2)}>
+          {span(b.to - b.from)}
+        </span>{/each}
     </div>
     <span></span>
   </div>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-  <div class="rows" role="region" aria-label="Timeline" tabindex="0" bind:this={box} bind:clientHeight={height} onscroll={(e) => (scroll = e.currentTarget.scrollTop)}>
+  <div
+    class="rows"
+    role="region"
+    aria-label="Timeline"
+    tabindex="0"
+    bind:this={box}
+    bind:clientHeight={height}
+    onscroll={(e) => (scroll = e.currentTarget.scrollTop)}
+  >
     <div class="all" style:height="{rows.length * ROW}px">
       <div class="plot" aria-hidden="true">
         {#each axis.ticks as t (t.ms)}<i class="tick" style:left={percent(t.x)}></i>{/each}
-        {#each axis.breaks as b (b.from)}<i class="pause" style:left={percent(b.x)} style:width={percent(b.width)}></i>{/each}
+        {#each axis.breaks as b (b.from)}<i class="pause" style:left={percent(b.x)} style:width={percent(b.width)}
+          ></i>{/each}
         {#each steps as s (s.node)}
-          <i class="step" style:left={percent(s.x)} style:top="{s.from * ROW + ROW / 2 + (narrow ? 12 : 0)}px" style:height="{s.rows * ROW}px"></i>
+          <i
+            class="step"
+            style:left={percent(s.x)}
+            style:top="{s.from * ROW + ROW / 2 + (narrow ? 12 : 0)}px"
+            style:height="{s.rows * ROW}px"
+          ></i>
         {/each}
       </div>
       {#each seen as r, i (r.node)}
         {@const bundle = bundles?.get(r.node)}
-        <a class="row t-{r.idle && ['deferred', 'success'].includes(r.shown) ? 'asks' : tone(r.shown)}" href={href(r)} aria-current={r.node === node ? 'true' : undefined} style:height="{ROW}px" style:transform="translateY({(first + i) * ROW}px)">
+        <a
+          class="row t-{r.idle && ['deferred', 'success'].includes(r.shown) ? 'asks' : tone(r.shown)}"
+          href={href(r)}
+          aria-current={r.node === node ? 'true' : undefined}
+          style:height="{ROW}px"
+          style:transform="translateY({(first + i) * ROW}px)"
+        >
           <span class="name">
-            <i class="dot t-{tone(r.shown)}" class:hollow={!r.from}></i><b class="cut" class:critical={r.critical} title={r.node}>{r.node}</b>
+            <i class="dot t-{tone(r.shown)}" class:hollow={!r.from}></i><b
+              class="cut"
+              class:critical={r.critical}
+              title={r.node}
+            >
+              {r.node}
+            </b>
             <span class="unseen">{unseen(r)}</span>
             {#if bundle?.count}<span class="tag">×{count(bundle.count)}</span>{/if}
-            {#if r.attempt > 1}<span class="tag" title="The duration is that of this attempt">attempt {r.attempt}</span>{/if}
-            {#if r.shown !== r.state && !r.approval}<span class="tag t-{tone(r.shown)}" aria-hidden="true">{label(r.shown)}</span>{/if}
+            {#if r.attempt > 1}<span class="tag" title="The duration is that of this attempt">
+                attempt {r.attempt}
+              </span>{/if}
+            {#if r.shown !== r.state && !r.approval}<span class="tag t-{tone(r.shown)}" aria-hidden="true">
+                {label(r.shown)}
+              </span>{/if}
           </span>
           <span class="bars">
             {#if r.ready !== undefined && (r.from ?? timeline.end) > r.ready}
-              <i class="wait" style:left={percent(axis.at(r.ready))} style:width={wide(r.ready, r.from ?? timeline.end)}></i>
+              <i class="wait" style:left={percent(axis.at(r.ready))} style:width={wide(r.ready, r.from ?? timeline.end)}
+              ></i>
             {/if}
             {#if r.to}
               {#if bundle?.items.length > 1}
                 <span class="bundle">
-                  {#each lines(bundle.items) as m, n (n)}<i class="t-{tone(m.state)}" style:margin-left={percent(axis.at(m.from))} style:width={wide(m.from, m.to ?? timeline.end)}></i>{/each}
+                  {#each lines(bundle.items) as m, n (n)}<i
+                      class="t-{tone(m.state)}"
+                      style:margin-left={percent(axis.at(m.from))}
+                      style:width={wide(m.from, m.to ?? timeline.end)}
+                    ></i>{/each}
                 </span>
               {:else}
-                <i class="run" class:idle={r.idle} class:critical={r.critical} style:left={percent(axis.at(r.from))} style:width={wide(r.from, r.to)}></i>
+                <i
+                  class="run"
+                  class:idle={r.idle}
+                  class:critical={r.critical}
+                  style:left={percent(axis.at(r.from))}
+                  style:width={wide(r.from, r.to)}
+                ></i>
               {/if}
             {/if}
           </span>

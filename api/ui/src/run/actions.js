@@ -11,7 +11,10 @@ const NAMED = 12;
 const path = (run) => `runs/${encodeURIComponent(run.id)}`;
 
 /** named lists nodes for a preview. */
-export const named = (nodes) => [...nodes.slice(0, NAMED), ...(nodes.length > NAMED ? [`and ${many(nodes.length - NAMED, 'other')}`] : [])];
+export const named = (nodes) => [
+  ...nodes.slice(0, NAMED),
+  ...(nodes.length > NAMED ? [`and ${many(nodes.length - NAMED, 'other')}`] : []),
+];
 
 function report(text, more) {
   toasts.show(text, more);

@@ -7,7 +7,10 @@ const LONG = 0.6;
 const LEAST = 10_000;
 // Width of a shortened pause, as a share of the busy time.
 const SHORT = 0.1;
-const STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 15_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_800_000, 3_600_000, 7_200_000, 21_600_000, 86_400_000];
+const STEPS = [
+  1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 15_000, 30_000, 60_000, 120_000, 300_000, 600_000,
+  1_800_000, 3_600_000, 7_200_000, 21_600_000, 86_400_000,
+];
 
 /**
  * axisOf returns the axis from start to end, in milliseconds, with at most the

@@ -41,7 +41,10 @@ export class RunLogs {
     };
     await Promise.all(Array.from({ length: ABREAST }, work));
     const cut = logs.length < Math.min(want, found.tasks.length);
-    if (cut) found.gaps.add(`Only the first ${count(logs.length)} tasks were read. For more, use: windrow run logs ${brief(id)}`);
+    if (cut)
+      found.gaps.add(
+        `Only the first ${count(logs.length)} tasks were read. For more, use: windrow run logs ${brief(id)}`,
+      );
     for (const gap of new Set(logs.map((l) => l.gap).filter(Boolean))) {
       const list = logs.filter((l) => l.gap === gap);
       found.gaps.add(`${list[0].name}${list.length > 1 ? ` and ${count(list.length - 1)} more` : ''}: ${gap}`);
@@ -71,7 +74,8 @@ export class RunLogs {
       const all = await this.#list(`runs/${id}/tasks`, {}, () => true);
       const partial = all.length > this.#most.tasks && all.length < run.task_count;
       if (partial) found.gaps.add(`${parent || 'The run'} has too many tasks to list them all.`);
-      if (run.workflow) all.sort((a, b) => (Date.parse(a.started_at) || Infinity) - (Date.parse(b.started_at) || Infinity));
+      if (run.workflow)
+        all.sort((a, b) => (Date.parse(a.started_at) || Infinity) - (Date.parse(b.started_at) || Infinity));
       for (const [i, t] of all.entries()) {
         const name = `${parent} ${run.kind === 'items' ? (indexOf?.(t.task_id, i) ?? 'item') : t.node}`.trim();
         await this.#step(run, t, name, found);
@@ -84,24 +88,38 @@ export class RunLogs {
 
   async #step(run, t, name, found) {
     const detailed = run.workflow && !t.callback && (run.cleared || t.runs?.length);
-    const { earlier = [], items } = detailed ? await this.#get(`runs/${run.id}/tasks/${encodeURIComponent(t.node)}`) : {};
+    const { earlier = [], items } = detailed
+      ? await this.#get(`runs/${run.id}/tasks/${encodeURIComponent(t.node)}`)
+      : {};
     // After a retry, a map run has only some items. The API numbers the first hundred.
-    const indexOf = (id, i) => (run.cleared || t.runs.length > 1 ? items?.first.find((x) => x.task.id === id)?.index : i);
+    const indexOf = (id, i) =>
+      run.cleared || t.runs.length > 1 ? items?.first.find((x) => x.task.id === id)?.index : i;
     for (const old of earlier.toReversed()) {
       if (old.attempt) found.tasks.push({ id: old.id, name: `${name} (earlier)` });
-      for (const id of await this.#children(old)) if (!t.runs?.includes(id)) await this.#run(id, `${name} (earlier)`, found);
+      for (const id of await this.#children(old))
+        if (!t.runs?.includes(id)) await this.#run(id, `${name} (earlier)`, found);
     }
-    if (t.attempt || (t.state === 'failure' && t.error?.type !== 'dependency')) found.tasks.push({ id: t.task_id, name });
-    const more = t.task === 'windrow.loop' || (t.runs?.length && !items) ? await this.#children({ ...t, id: t.task_id, created_at: run.created_at }) : [];
-    for (const id of [...more, ...(t.runs ?? [])].sort()) await this.#run(id, name, found, t.task === 'windrow.loop' ? () => 'iteration' : indexOf);
+    if (t.attempt || (t.state === 'failure' && t.error?.type !== 'dependency'))
+      found.tasks.push({ id: t.task_id, name });
+    const more =
+      t.task === 'windrow.loop' || (t.runs?.length && !items)
+        ? await this.#children({ ...t, id: t.task_id, created_at: run.created_at })
+        : [];
+    for (const id of [...more, ...(t.runs ?? [])].sort())
+      await this.#run(id, name, found, t.task === 'windrow.loop' ? () => 'iteration' : indexOf);
   }
 
   // A replaced step names none of its runs, and a loop only the last one. But each run names its step.
   async #children({ id, task, created_at: since, finished_at: end }) {
     if (!PARENTS.includes(task)) return [];
     const until = end && new Date(Date.parse(end) + 1000).toISOString();
-    const lists = await Promise.all(['items', ''].map((kind) => this.#list('runs', { kind, since, until }, (r) => r.parent === id)));
-    return lists.flat().map((r) => r.id).sort();
+    const lists = await Promise.all(
+      ['items', ''].map((kind) => this.#list('runs', { kind, since, until }, (r) => r.parent === id)),
+    );
+    return lists
+      .flat()
+      .map((r) => r.id)
+      .sort();
   }
 
   async #log(id) {
@@ -112,7 +130,10 @@ export class RunLogs {
       const written = await (await this.#client.fetch(`tasks/${id}/logs`, { signal: this.#signal })).text();
       const error = task.error && (task.error.trace || errorText(task.error));
       const text = [written.trimEnd(), error && !written.includes(error.trim()) && error].filter(Boolean).join('\n');
-      const gap = task.attempt > KEPT ? `only the last ${KEPT} attempts are kept.` : shortened(written) && 'the log is over the size limit, so a part can be missing.';
+      const gap =
+        task.attempt > KEPT
+          ? `only the last ${KEPT} attempts are kept.`
+          : shortened(written) && 'the log is over the size limit, so a part can be missing.';
       const log = { state: shownState(task), retried: retried(task), call: task.arguments, text, gap };
       if (ended(task.state)) this.#known.set(id, log);
       return log;

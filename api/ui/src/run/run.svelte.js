@@ -56,7 +56,9 @@ export class RunView {
     try {
       const path = `runs/${encodeURIComponent(this.#id)}`;
       const { tasks, ...run } = await client.exact(path, {}, signal);
-      const [list, partial] = tasks ? [Object.entries(tasks).map(([node, t]) => ({ node, ...t }))] : await this.#long(path, signal);
+      const [list, partial] = tasks
+        ? [Object.entries(tasks).map(([node, t]) => ({ node, ...t }))]
+        : await this.#long(path, signal);
       if (signal.aborted || asked < this.#shown) return;
       this.#shown = asked;
       for (const t of list) if (this.bundles.get(t.node)?.of !== t.task_id) this.bundles.delete(t.node); // the step was retried
@@ -86,7 +88,12 @@ export class RunView {
     const next = async () => {
       for (let t = wanted.shift(); t && !signal.aborted; t = wanted.shift()) {
         try {
-          this.bundles.set(t.node, bundle(await client.get(`runs/${encodeURIComponent(this.#id)}/tasks/${encodeURIComponent(t.node)}`, {}, signal)));
+          this.bundles.set(
+            t.node,
+            bundle(
+              await client.get(`runs/${encodeURIComponent(this.#id)}/tasks/${encodeURIComponent(t.node)}`, {}, signal),
+            ),
+          );
         } catch {
           // The map itself is still shown.
         }
@@ -103,6 +110,10 @@ function bundle({ task_id: of, state, items, runs, earlier }) {
     of,
     count: items?.total ?? (ended(state) && !earlier ? runs?.length : undefined),
     ended: ended(state),
-    items: started.map((t) => ({ state: t.state, from: Date.parse(t.started_at), to: t.finished_at && Date.parse(t.finished_at) })),
+    items: started.map((t) => ({
+      state: t.state,
+      from: Date.parse(t.started_at),
+      to: t.finished_at && Date.parse(t.finished_at),
+    })),
   };
 }

@@ -3,7 +3,8 @@ import { waitText } from '../tasks/waits.js';
 import { took } from '../workflows/dates.js';
 
 const stop = (text) => (/[.!?]$/.test(text) ? text : `${text}.`);
-const list = (names) => (names.length > 3 ? `${names.slice(0, 2).join(', ')} and ${names.length - 2} others` : names.join(' and '));
+const list = (names) =>
+  names.length > 3 ? `${names.slice(0, 2).join(', ')} and ${names.length - 2} others` : names.join(' and ');
 
 /**
  * sentence says how a run went or what it waits for, as {text, reason}. rows are
@@ -14,14 +15,23 @@ export function sentence(run, rows, now) {
   const rejected = rows.filter((r) => r.shown === 'rejected').map((r) => r.node);
   return {
     text: rejected.length ? `${text}, rejected in ${list(rejected)}` : text,
-    reason: [reason, run.cleared && 'Steps were retried or marked, and the time counts from the creation of the run. The time of a retried step covers only what ran again.'].filter(Boolean).join(' '),
+    reason: [
+      reason,
+      run.cleared &&
+        'Steps were retried or marked, and the time counts from the creation of the run. The time of a retried step covers only what ran again.',
+    ]
+      .filter(Boolean)
+      .join(' '),
   };
 }
 
 function outcome(run, rows, time) {
   if (run.state === 'failed') {
     const node = run.failed_node ?? rows.find((r) => r.task_id === run.cause)?.node;
-    return { text: `Failed after ${time}${node ? ` in ${node}` : ''}`, reason: run.error && stop(errorText(run.error)) };
+    return {
+      text: `Failed after ${time}${node ? ` in ${node}` : ''}`,
+      reason: run.error && stop(errorText(run.error)),
+    };
   }
   if (run.state === 'success') {
     const failed = rows.filter((r) => r.state === 'failure').map((r) => r.node);
@@ -31,14 +41,20 @@ function outcome(run, rows, time) {
     const slow = known && rows.filter((r) => r.to).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
     return {
       text: `${verb} in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}`,
-      reason: rows.length > 2 && slow && `The slowest step was ${slow.node}${slow.idle ? ', which waited' : ' with'} ${span(slow.to - slow.from)}.`,
+      reason:
+        rows.length > 2 &&
+        slow &&
+        `The slowest step was ${slow.node}${slow.idle ? ', which waited' : ' with'} ${span(slow.to - slow.from)}.`,
     };
   }
   if (run.state === 'cancelled') return { text: `Cancelled after ${time}` };
   if (run.paused) return { text: 'Paused', reason: activity(run, rows) };
   if (run.state !== 'queued') return { text: `Running for ${time}`, reason: activity(run, rows) };
   const paused = rows.some((r) => r.waits_for === 'paused workflow');
-  return { text: 'Queued', reason: `It starts when ${paused ? `the ${run.backfill ? 'backfill or ' : ''}workflow is resumed` : 'other runs of the workflow have finished'}.` };
+  return {
+    text: 'Queued',
+    reason: `It starts when ${paused ? `the ${run.backfill ? 'backfill or ' : ''}workflow is resumed` : 'other runs of the workflow have finished'}.`,
+  };
 }
 
 function activity(run, rows) {

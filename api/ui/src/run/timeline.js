@@ -33,7 +33,8 @@ export function timelineOf(run, tasks, now) {
     // A node without a start can have an end, such as a skipped one.
     const to = from === undefined ? undefined : (ms(t.finished_at) ?? now);
     const waits = from !== undefined || ['pending', 'retry', 'received', 'deferred'].includes(t.state);
-    const ready = open || !waits ? undefined : Math.max(from < again ? start : again, ...ups.map((u) => ms(u.finished_at) ?? 0));
+    const ready =
+      open || !waits ? undefined : Math.max(from < again ? start : again, ...ups.map((u) => ms(u.finished_at) ?? 0));
     return { ...t, shown: shownState(t), ready, from, to, idle: IDLE.has(t.task) || t.state === 'deferred' };
   });
   const end = Math.max(start + 1, ms(run.finished_at) ?? now, ...rows.map((r) => r.to ?? 0));
@@ -53,7 +54,7 @@ function critical(run, rows) {
   const byName = new Map(ran.map((r) => [r.node, r]));
   const last = (list) => list.reduce((a, b) => (a && a.to >= b.to ? a : b), undefined);
   const path = new Set();
-  for (let at = byName.get(run.failed_node) ?? last(ran); at && !path.has(at.node); ) {
+  for (let at = byName.get(run.failed_node) ?? last(ran); at && !path.has(at.node);) {
     path.add(at.node);
     at = last((run.upstream?.[at.node] ?? []).map((n) => byName.get(n)).filter(Boolean));
   }

@@ -63,12 +63,23 @@
     exported = -1;
   }
 
-  const who = (e) => [e.token || e.user || 'without a token', e.token && e.user !== e.token && e.user].filter(Boolean).join(' as ');
+  const who = (e) =>
+    [e.token || e.user || 'without a token', e.token && e.user !== e.token && e.user].filter(Boolean).join(' as ');
 </script>
 
 <form role="search" aria-label="Search the audit log" onsubmit={(e) => e.preventDefault()}>
-  <input type="search" aria-label="Search the audit log" placeholder="Token, address or path" value={q} oninput={typed} spellcheck="false" autocomplete="off" />
-  <button type="button" disabled={exported >= 0 || !entries.length} onclick={download}><Download />{exported >= 0 ? `Exporting ${count(exported)} …` : 'Export'}</button>
+  <input
+    type="search"
+    aria-label="Search the audit log"
+    placeholder="Token, address or path"
+    value={q}
+    oninput={typed}
+    spellcheck="false"
+    autocomplete="off"
+  />
+  <button type="button" disabled={exported >= 0 || !entries.length} onclick={download}>
+    <Download />{exported >= 0 ? `Exporting ${count(exported)} …` : 'Export'}
+  </button>
 </form>
 {#if log.fault}<p class="fault" role="alert">{log.fault}</p>{/if}
 {#if entries.length || log.more || log.rest}
@@ -79,12 +90,16 @@
         <tr>
           <td class="what">
             <b class="cut" title="{e.method} {e.path}">{deed(e)}</b>
-            {#if e.detail || e.count}<p class="soft small cut" title={e.detail}>{[e.detail, e.count && `${count(e.count)} more like this`].filter(Boolean).join(', ')}</p>{/if}
+            {#if e.detail || e.count}<p class="soft small cut" title={e.detail}>
+                {[e.detail, e.count && `${count(e.count)} more like this`].filter(Boolean).join(', ')}
+              </p>{/if}
           </td>
           <td data-label="Who">{who(e)}</td>
           <td class="soft" data-label="From">{e.from}</td>
           <td class="soft" data-label="Namespace">{e.namespace || 'all'}</td>
-          <td class="soft" class:fault={e.status >= 400} data-label="Result" title={String(e.status)}>{e.status >= 400 ? `Refused: ${(e.code || String(e.status)).replaceAll('_', ' ')}` : 'Done'}</td>
+          <td class="soft" class:fault={e.status >= 400} data-label="Result" title={String(e.status)}>
+            {e.status >= 400 ? `Refused: ${(e.code || String(e.status)).replaceAll('_', ' ')}` : 'Done'}
+          </td>
           <td class="soft" data-label="When"><Time at={e.at} /></td>
         </tr>
       {/each}
@@ -94,7 +109,13 @@
 {:else if log.loading && !log.fault}
   <Skeleton rows={10} />
 {:else if !log.fault}
-  <Empty icon={Scroll} title={q ? 'No entries match' : 'No entries in this time'} text={q ? 'No entry in this time range contains this text.' : 'With --auth token, the cluster records every change and every refused request.'} />
+  <Empty
+    icon={Scroll}
+    title={q ? 'No entries match' : 'No entries in this time'}
+    text={q
+      ? 'No entry in this time range contains this text.'
+      : 'With --auth token, the cluster records every change and every refused request.'}
+  />
 {/if}
 
 <style>

@@ -26,7 +26,8 @@
   }
 
   const types = { ...Object.fromEntries(Object.entries(TYPES).map(([type, t]) => [type, t.title])), uri: 'From a URL' };
-  const command = (name, v, type) => `windrow connection put ${name}${v.uri ? ` ${quoted(v.uri)}` : ` --type ${type}`}${v.host ? ` --host ${quoted(v.host)}` : ''}${v.login ? ` --login ${quoted(v.login)}` : ''}${v.password ? ' --ask-password' : ''}`;
+  const command = (name, v, type) =>
+    `windrow connection put ${name}${v.uri ? ` ${quoted(v.uri)}` : ` --type ${type}`}${v.host ? ` --host ${quoted(v.host)}` : ''}${v.login ? ` --login ${quoted(v.login)}` : ''}${v.password ? ' --ask-password' : ''}`;
   // The stored secrets are never sent back, so that a change cannot be undone.
   const edit = (c) =>
     dialog.ask({
@@ -47,22 +48,59 @@
     });
   const menu = (c) => [
     { text: 'Edit', icon: Pencil, run: () => edit(c) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'connections', kind: 'connection', name: c.name, version: c.version, text: 'Tasks that use this connection fail from then on.', done: list.refresh }) },
+    {
+      text: 'Delete',
+      icon: Trash,
+      danger: true,
+      run: () =>
+        remove({
+          path: 'connections',
+          kind: 'connection',
+          name: c.name,
+          version: c.version,
+          text: 'Tasks that use this connection fail from then on.',
+          done: list.refresh,
+        }),
+    },
   ];
-  const outcome = (r) => (r.ok ? `Works: ${r.server_version || 'connected'} ${r.tls ? 'with' : 'without'} TLS, ${span(r.took_ms)}` : r.error);
+  const outcome = (r) =>
+    r.ok ? `Works: ${r.server_version || 'connected'} ${r.tls ? 'with' : 'without'} TLS, ${span(r.took_ms)}` : r.error;
 </script>
 
-<Listed {list} title="Connections" add="New connection" onadd={() => edit()} icon={Plug} about="A connection lets tasks use a database or another system without knowing its password." heads={['Connection', 'Type', 'Address', 'Login', 'Modules', 'Test']}>
+<Listed
+  {list}
+  title="Connections"
+  add="New connection"
+  onadd={() => edit()}
+  icon={Plug}
+  about="A connection lets tasks use a database or another system without knowing its password."
+  heads={['Connection', 'Type', 'Address', 'Login', 'Modules', 'Test']}
+>
   {#snippet row(c)}
     <tr>
-      <td><b>{c.name}</b>{#if c.description}<p class="soft small">{c.description}</p>{/if}</td>
-      <td data-label="Type">{TYPES[c.type]?.title ?? c.type}{#if !TYPES[c.type]}<span class="tag" title="Tasks cannot use this type.">stored only</span>{/if}</td>
+      <td>
+        <b>{c.name}</b>{#if c.description}<p class="soft small">{c.description}</p>{/if}
+      </td>
+      <td data-label="Type">
+        {TYPES[c.type]?.title ?? c.type}{#if !TYPES[c.type]}<span class="tag" title="Tasks cannot use this type.">
+            stored only
+          </span>{/if}
+      </td>
       <td class="mono" data-label="Address">{address(c)}</td>
       <td class="soft" data-label="Login">{c.login || '–'}</td>
       <td class="soft" data-label="Modules">{c.modules?.join(', ') || 'all'}</td>
       <td class="test">
-        {#if results[c.name]}<span role="status" class:good={results[c.name].ok} class:fault={!results[c.name].ok}>{outcome(results[c.name])}</span>{/if}
-        <button class="small" disabled={results[c.name] === null} aria-label="Test {c.name}" onclick={() => test(c.name)}>{results[c.name] === null ? 'Testing …' : 'Test'}</button>
+        {#if results[c.name]}<span role="status" class:good={results[c.name].ok} class:fault={!results[c.name].ok}>
+            {outcome(results[c.name])}
+          </span>{/if}
+        <button
+          class="small"
+          disabled={results[c.name] === null}
+          aria-label="Test {c.name}"
+          onclick={() => test(c.name)}
+        >
+          {results[c.name] === null ? 'Testing …' : 'Test'}
+        </button>
       </td>
       <td class="menu-cell"><Menu label="Actions of {c.name}" items={menu(c)} /></td>
     </tr>

@@ -10,22 +10,36 @@
   let { name } = $props();
 
   const SHOWN = 20;
-  const live = new Live((signal) => client.get(`webhooks/${encodeURIComponent(name)}/deliveries`, {}, signal), { every: 2000 });
+  const live = new Live((signal) => client.get(`webhooks/${encodeURIComponent(name)}/deliveries`, {}, signal), {
+    every: 2000,
+  });
   $effect(() => live.start());
   export const touch = () => live.refresh();
 
-  const STATES = { delivered: ['success', 'Delivered'], failed: ['retry', 'Failed, will be sent again'], given_up: ['failure', 'Given up'] };
+  const STATES = {
+    delivered: ['success', 'Delivered'],
+    failed: ['retry', 'Failed, will be sent again'],
+    given_up: ['failure', 'Given up'],
+  };
 </script>
 
 <Section title="Last deliveries of {name}">
   {#if live.data?.items.length}
     <table class="cards">
-      <thead><tr><th>Event</th><th>Outcome</th><th>Response</th><th class="n">Attempt</th><th class="n">Duration</th><th>Time</th></tr></thead>
+      <thead>
+        <tr>
+          <th>Event</th><th>Outcome</th><th>Response</th><th class="n">Attempt</th><th class="n">Duration</th><th>
+            Time
+          </th>
+        </tr>
+      </thead>
       <tbody>
         {#each live.data.items.slice(0, SHOWN) as d (`${d.event} ${d.attempt}`)}
           <tr>
             <td>{d.type}</td>
-            <td class="t-{STATES[d.state][0]}" data-label="Outcome"><span class="outcome">{STATES[d.state][1]}</span></td>
+            <td class="t-{STATES[d.state][0]}" data-label="Outcome">
+              <span class="outcome">{STATES[d.state][1]}</span>
+            </td>
             <td class="soft" data-label="Response">{d.status ?? ''} {d.error ?? ''}</td>
             <td class="n" data-label="Attempt">{d.attempt}</td>
             <td class="n" data-label="Duration">{span(d.took_ms)}</td>

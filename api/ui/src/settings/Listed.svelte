@@ -10,15 +10,25 @@
 </script>
 
 <Section {title} count={list.data?.length}>
-  {#snippet actions()}{#if list.data?.length}<button class="small" onclick={onadd}><Plus size={14} />{add}</button>{/if}{/snippet}
+  {#snippet actions()}{#if list.data?.length}<button class="small" onclick={onadd}>
+        <Plus size={14} />{add}
+      </button>{/if}{/snippet}
   {#if list.fault}<p class="fault" role="alert">{list.fault}</p>{/if}
   {#if list.data?.length}
     <table class="cards">
-      <thead><tr>{#each heads as h (h)}<th>{h}</th>{/each}<th class="menu-cell"><span class="unseen">Actions</span></th></tr></thead>
-      <tbody>{#each list.data as item (item.name ?? item.key ?? item.match)}{@render row(item)}{/each}</tbody>
+      <thead>
+        <tr>
+          {#each heads as h (h)}<th>{h}</th>{/each}<th class="menu-cell"><span class="unseen">Actions</span></th>
+        </tr>
+      </thead>
+      <tbody>
+        {#each list.data as item (item.name ?? item.key ?? item.match)}{@render row(item)}{/each}
+      </tbody>
     </table>
   {:else if list.data}
-    <Empty {icon} title="No {title.toLowerCase()} yet" text={about}><button class="main" onclick={onadd}><Plus />{add}</button></Empty>
+    <Empty {icon} title="No {title.toLowerCase()} yet" text={about}>
+      <button class="main" onclick={onadd}><Plus />{add}</button>
+    </Empty>
   {:else if !list.fault}
     <Skeleton rows={5} />
   {/if}

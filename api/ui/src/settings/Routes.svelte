@@ -23,11 +23,27 @@
     priority: { title: 'Priority', type: 'integer', minimum: 0, maximum: 9, description: '9 runs first' },
     timeout: { title: 'Time limit', type: 'string', description: 'of one attempt, such as 5m' },
     memory: { title: 'Memory', type: 'string', description: 'such as 256MiB' },
-    rate_limit: { title: 'Rate limit', type: 'string', pattern: '^[0-9]+/[smh]$', description: 'in the whole cluster, such as 100/m' },
+    rate_limit: {
+      title: 'Rate limit',
+      type: 'string',
+      pattern: '^[0-9]+/[smh]$',
+      description: 'in the whole cluster, such as 100/m',
+    },
     pool: { title: 'Pool', type: 'string' },
   };
-  const schema = () => ({ required: ['match'], properties: { match: { title: 'Tasks', type: 'string', description: 'A pattern such as etl.*' }, ...FIELDS, rest: { title: 'Other options', type: 'object' } } });
-  const flags = (r) => Object.keys(FIELDS).filter((k) => r[k] !== undefined).map((k) => `--${k.replace('_', '-')} ${quoted(r[k])}`).join(' ');
+  const schema = () => ({
+    required: ['match'],
+    properties: {
+      match: { title: 'Tasks', type: 'string', description: 'A pattern such as etl.*' },
+      ...FIELDS,
+      rest: { title: 'Other options', type: 'object' },
+    },
+  });
+  const flags = (r) =>
+    Object.keys(FIELDS)
+      .filter((k) => r[k] !== undefined)
+      .map((k) => `--${k.replace('_', '-')} ${quoted(r[k])}`)
+      .join(' ');
 
   // All routes are stored together. before is the list, with its version, on which the change is based.
   async function save(before, changed, text) {
@@ -45,11 +61,19 @@
       title: r ? `Route ${match}` : 'New route',
       text: 'The first route that matches a task sets options that neither the call nor the module sets.',
       schema,
-      initial: r && { match, ...Object.fromEntries(Object.entries(known).map(([k, v]) => [k, v])), ...(Object.keys(rest).length && { rest }) },
+      initial: r && {
+        match,
+        ...Object.fromEntries(Object.entries(known).map(([k, v]) => [k, v])),
+        ...(Object.keys(rest).length && { rest }),
+      },
       command: (_, v) => `windrow queue route set ${quoted(v.match ?? 'PATTERN')} ${flags(v)}`,
       run: (_, { rest: other, ...v }) => {
         const next = { ...v, ...other };
-        return save(before, r ? before.routes.map((x) => (x.match === match ? next : x)) : [...before.routes, next], `Saved the route ${v.match}`);
+        return save(
+          before,
+          r ? before.routes.map((x) => (x.match === match ? next : x)) : [...before.routes, next],
+          `Saved the route ${v.match}`,
+        );
       },
     });
   }
@@ -64,16 +88,40 @@
     { text: 'Edit', icon: Pencil, run: () => edit(r) },
     { text: 'Move up', icon: Up, disabled: routes[0] === r, run: () => move(r, -1) },
     { text: 'Move down', icon: Down, disabled: routes.at(-1) === r, run: () => move(r, 1) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => quietly(save(list.data, routes.filter((x) => x !== r), `Deleted the route ${r.match}`)) },
+    {
+      text: 'Delete',
+      icon: Trash,
+      danger: true,
+      run: () =>
+        quietly(
+          save(
+            list.data,
+            routes.filter((x) => x !== r),
+            `Deleted the route ${r.match}`,
+          ),
+        ),
+    },
   ];
   const options = (r) => Object.entries(r).filter(([k]) => k !== 'match');
 </script>
 
-<Listed list={{ data: routes, fault: list.fault }} title="Routes" add="New route" onadd={() => edit()} icon={Split} about="A route gives options to tasks by their names, such as a queue for all tasks of a module." heads={['Tasks', 'Options']}>
+<Listed
+  list={{ data: routes, fault: list.fault }}
+  title="Routes"
+  add="New route"
+  onadd={() => edit()}
+  icon={Split}
+  about="A route gives options to tasks by their names, such as a queue for all tasks of a module."
+  heads={['Tasks', 'Options']}
+>
   {#snippet row(r)}
     <tr>
       <td class="mono match">{r.match}</td>
-      <td class="options" data-label="Options">{#each options(r) as [k, v] (k)}<span class="tag">{k.replaceAll('_', ' ')}: {typeof v === 'object' ? JSON.stringify(v) : v}</span>{/each}</td>
+      <td class="options" data-label="Options">
+        {#each options(r) as [k, v] (k)}<span class="tag">
+            {k.replaceAll('_', ' ')}: {typeof v === 'object' ? JSON.stringify(v) : v}
+          </span>{/each}
+      </td>
       <td class="menu-cell"><Menu label="Actions of {r.match}" items={menu(r)} /></td>
     </tr>
   {/snippet}

@@ -15,12 +15,27 @@
   const schema = () => ({
     required: ['value'],
     properties: {
-      value: { title: 'Secret', type: 'string', format: 'password', description: 'It is stored encrypted, and this page never shows it again.' },
-      modules: { title: 'Modules', type: 'string', description: 'whose code may read it, separated by commas; * for all, none if empty' },
+      value: {
+        title: 'Secret',
+        type: 'string',
+        format: 'password',
+        description: 'It is stored encrypted, and this page never shows it again.',
+      },
+      modules: {
+        title: 'Modules',
+        type: 'string',
+        description: 'whose code may read it, separated by commas; * for all, none if empty',
+      },
       description: { title: 'Description', type: 'string' },
     },
   });
-  const bodyOf = (values) => ({ ...values, modules: (values.modules ?? '').split(',').map((m) => m.trim()).filter(Boolean) });
+  const bodyOf = (values) => ({
+    ...values,
+    modules: (values.modules ?? '')
+      .split(',')
+      .map((m) => m.trim())
+      .filter(Boolean),
+  });
   // The former value is not known, so that a change cannot be undone.
   const edit = (s) =>
     dialog.ask({
@@ -35,11 +50,32 @@
     });
   const menu = (s) => [
     { text: 'Replace', icon: Pencil, run: () => edit(s) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'secrets', kind: 'secret', name: s.name, version: s.version, text: 'Connections and tasks that use this secret fail from then on.', done: list.refresh }) },
+    {
+      text: 'Delete',
+      icon: Trash,
+      danger: true,
+      run: () =>
+        remove({
+          path: 'secrets',
+          kind: 'secret',
+          name: s.name,
+          version: s.version,
+          text: 'Connections and tasks that use this secret fail from then on.',
+          done: list.refresh,
+        }),
+    },
   ];
 </script>
 
-<Listed {list} title="Secrets" add="New secret" onadd={() => edit()} icon={Key} about="Connections can contain secrets as {"${secrets.NAME}"}. Tasks can read those that list their module." heads={['Name', 'Description', 'Modules', 'Updated']}>
+<Listed
+  {list}
+  title="Secrets"
+  add="New secret"
+  onadd={() => edit()}
+  icon={Key}
+  about="Connections can contain secrets as {'${secrets.NAME}'}. Tasks can read those that list their module."
+  heads={['Name', 'Description', 'Modules', 'Updated']}
+>
   {#snippet row(s)}
     <tr>
       <td><b>{s.name}</b></td>

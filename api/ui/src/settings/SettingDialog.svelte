@@ -28,7 +28,13 @@
    *   run      async function of the same arguments that saves the setting
    */
   export function ask(asked) {
-    [question, name, type, fault, command] = [asked, asked.name ?? '', asked.type ?? Object.keys(asked.types ?? {})[0] ?? '', '', ''];
+    [question, name, type, fault, command] = [
+      asked,
+      asked.name ?? '',
+      asked.type ?? Object.keys(asked.types ?? {})[0] ?? '',
+      '',
+      '',
+    ];
     requestAnimationFrame(describe);
   }
 
@@ -57,16 +63,37 @@
   }
 </script>
 
-<Dialog open={Boolean(question)} title={question?.title ?? ''} text={question?.text} onclose={() => (question = undefined)}>
+<Dialog
+  open={Boolean(question)}
+  title={question?.title ?? ''}
+  text={question?.text}
+  onclose={() => (question = undefined)}
+>
   {#if question}
     <form class="dialog-form" onsubmit={save} oninput={describe} onchange={describe}>
       {#if question.label && !question.name}
-        <label class="captioned">{question.label}<input bind:value={name} required maxlength="128" pattern={question.pattern} spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
+        <label class="captioned">
+          {question.label}<input
+            bind:value={name}
+            required
+            maxlength="128"
+            pattern={question.pattern}
+            spellcheck="false"
+            autocapitalize="off"
+            autocomplete="off"
+          />
+        </label>
       {/if}
       {#if question.types && !question.name}
-        <label class="captioned">Type<select bind:value={type}>{#each Object.entries(question.types) as [value, title] (value)}<option {value}>{title}</option>{/each}</select></label>
+        <label class="captioned">
+          Type<select bind:value={type}>
+            {#each Object.entries(question.types) as [value, title] (value)}<option {value}>{title}</option>{/each}
+          </select>
+        </label>
       {/if}
-      <div>{#key type}<Form bind:this={form} schema={question.schema(type)} initial={question.initial} />{/key}</div>
+      <div>
+        {#key type}<Form bind:this={form} schema={question.schema(type)} initial={question.initial} />{/key}
+      </div>
       {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
       {#if command}<Command text={command} />{/if}
       <div class="buttons">

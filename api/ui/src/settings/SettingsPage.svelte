@@ -21,7 +21,13 @@
   };
   const current = $derived(route.id in PARTS ? route.id : 'connections');
   const Part = $derived(PARTS[current].part);
-  const all = $derived(Object.entries(PARTS).map(([name, p]) => ({ name, text: p.text, href: route.href('settings', name, { name: '', q: '' }) })));
+  const all = $derived(
+    Object.entries(PARTS).map(([name, p]) => ({
+      name,
+      text: p.text,
+      href: route.href('settings', name, { name: '', q: '' }),
+    })),
+  );
 </script>
 
 <Page title="Settings">

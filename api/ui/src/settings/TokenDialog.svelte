@@ -30,8 +30,25 @@
   }
 
   const roles = $derived(Object.entries(ROLES).filter(([, r]) => admin || !r.whole));
-  const namespaces = $derived(ROLES[role].whole ? undefined : names.split(',').map((n) => n.trim()).filter(Boolean));
-  const command = $derived(['windrow auth token create', name || 'NAME', `--role ${role}`, namespaces && `--namespaces ${namespaces.includes('*') ? "'*'" : namespaces.join(',')}`, expires && `--expires ${expires}`].filter(Boolean).join(' '));
+  const namespaces = $derived(
+    ROLES[role].whole
+      ? undefined
+      : names
+          .split(',')
+          .map((n) => n.trim())
+          .filter(Boolean),
+  );
+  const command = $derived(
+    [
+      'windrow auth token create',
+      name || 'NAME',
+      `--role ${role}`,
+      namespaces && `--namespaces ${namespaces.includes('*') ? "'*'" : namespaces.join(',')}`,
+      expires && `--expires ${expires}`,
+    ]
+      .filter(Boolean)
+      .join(' '),
+  );
 
   async function save(event) {
     event.preventDefault();
@@ -51,18 +68,41 @@
 
 <Dialog {open} title="New token" onclose={() => (open = false)}>
   <form class="dialog-form" onsubmit={save}>
-    <label class="captioned">Name<input bind:value={name} required maxlength="128" pattern="[A-Za-z0-9_.:@+\-]+" placeholder="ci or ann-laptop" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
+    <label class="captioned">
+      Name<input
+        bind:value={name}
+        required
+        maxlength="128"
+        pattern="[A-Za-z0-9_.:@+\-]+"
+        placeholder="ci or ann-laptop"
+        spellcheck="false"
+        autocapitalize="off"
+        autocomplete="off"
+      />
+    </label>
     <div>
-      <label class="captioned">Role<select bind:value={role}>{#each roles as [value, r] (value)}<option {value}>{r.title}</option>{/each}</select></label>
+      <label class="captioned">
+        Role<select bind:value={role}>
+          {#each roles as [value, r] (value)}<option {value}>{r.title}</option>{/each}
+        </select>
+      </label>
       <p class="soft small">{ROLES[role].title}: {ROLES[role].about}.</p>
     </div>
     {#if namespaces}
       <div>
-        <label class="captioned">Namespaces<input bind:value={names} required spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
-        <p class="soft small">Separated by commas, or * for all.{#if known.length > 1}{' '}There are {known.join(', ')}.{/if}</p>
+        <label class="captioned">
+          Namespaces<input bind:value={names} required spellcheck="false" autocapitalize="off" autocomplete="off" />
+        </label>
+        <p class="soft small">
+          Separated by commas, or * for all.{#if known.length > 1}{' '}There are {known.join(', ')}.{/if}
+        </p>
       </div>
     {/if}
-    <label class="captioned">Expires after<select bind:value={expires}>{#each Object.entries(EXPIRES) as [value, text] (value)}<option {value}>{text}</option>{/each}</select></label>
+    <label class="captioned">
+      Expires after<select bind:value={expires}>
+        {#each Object.entries(EXPIRES) as [value, text] (value)}<option {value}>{text}</option>{/each}
+      </select>
+    </label>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text={command} />
     <div class="buttons">

@@ -60,7 +60,11 @@
       },
     });
 
-  const menu = (t) => [t.id === ADMIN ? { text: 'Replace', icon: Replace, danger: true, run: replace } : { text: 'Revoke', icon: Revoke, danger: true, run: () => revoke(t) }];
+  const menu = (t) => [
+    t.id === ADMIN
+      ? { text: 'Replace', icon: Replace, danger: true, run: replace }
+      : { text: 'Revoke', icon: Revoke, danger: true, run: () => revoke(t) },
+  ];
 
   function made(token) {
     fresh = token;
@@ -68,22 +72,47 @@
   }
 </script>
 
-{#if me.data && !me.data.name}<p class="soft">This node accepts requests without a token. Start it with <code>--auth token</code> to require one.</p>{/if}
-<Listed {list} title="Tokens" add="New token" onadd={() => create.ask(admin)} icon={Key} about="A token gives a person or a program access to some namespaces." heads={['Name', 'Role', 'Namespaces', 'Last used', 'Expires', 'Created']}>
+{#if me.data && !me.data.name}<p class="soft">
+    This node accepts requests without a token. Start it with <code>--auth token</code> to require one.
+  </p>{/if}
+<Listed
+  {list}
+  title="Tokens"
+  add="New token"
+  onadd={() => create.ask(admin)}
+  icon={Key}
+  about="A token gives a person or a program access to some namespaces."
+  heads={['Name', 'Role', 'Namespaces', 'Last used', 'Expires', 'Created']}
+>
   {#snippet row(t)}
     <tr>
       <td><b>{t.id === ADMIN ? 'Administrator' : t.name}</b></td>
-      <td data-label="Role">{[t.role, ...(t.more_roles ?? []).map((more) => more.role)].map(roleTitle).join(', ')}{#each t.rights ?? [] as r (r)}<span class="tag">+ {r}</span>{/each}</td>
+      <td data-label="Role">
+        {[t.role, ...(t.more_roles ?? []).map((more) => more.role)]
+          .map(roleTitle)
+          .join(', ')}{#each t.rights ?? [] as r (r)}<span class="tag">+ {r}</span>{/each}
+      </td>
       <td class="names" data-label="Namespaces">{namespacesOf(t)}</td>
-      <td class="soft" data-label="Last used">{#if t.last_used_at}<Time at={t.last_used_at} />{:else}–{/if}</td>
-      <td class="soft" class:fault={expired(t)} data-label="Expires">{#if t.expires_at}{expired(t) ? 'expired ' : ''}<Time at={t.expires_at} />{:else}never{/if}</td>
-      <td class="soft" data-label="Created"><Time at={t.created_at} />{#if t.created_by}{' '}by {t.created_by}{/if}</td>
+      <td class="soft" data-label="Last used">
+        {#if t.last_used_at}<Time at={t.last_used_at} />{:else}–{/if}
+      </td>
+      <td class="soft" class:fault={expired(t)} data-label="Expires">
+        {#if t.expires_at}{expired(t) ? 'expired ' : ''}<Time at={t.expires_at} />{:else}never{/if}
+      </td>
+      <td class="soft" data-label="Created">
+        <Time at={t.created_at} />{#if t.created_by}{' '}by {t.created_by}{/if}
+      </td>
       <td class="menu-cell"><Menu label="Actions of {t.name}" items={menu(t)} /></td>
     </tr>
   {/snippet}
 </Listed>
 <TokenDialog bind:this={create} ondone={made} />
-<Dialog open={Boolean(fresh)} title="Copy the token" text="The cluster stores only its hash, so it is not shown again." onclose={() => (fresh = '')}>
+<Dialog
+  open={Boolean(fresh)}
+  title="Copy the token"
+  text="The cluster stores only its hash, so it is not shown again."
+  onclose={() => (fresh = '')}
+>
   <p class="fresh"><code>{fresh}</code><Copy text={fresh} label="Copy the token" /></p>
   <div class="buttons end"><button class="main" onclick={() => (fresh = '')}>Done</button></div>
 </Dialog>

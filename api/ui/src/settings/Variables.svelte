@@ -13,7 +13,18 @@
   $effect(() => list.start());
   let dialog = $state();
 
-  const schema = () => ({ required: ['value'], properties: { value: { title: 'Value', type: 'string', format: 'textarea', description: 'JSON. Any other text is stored as a string.' }, description: { title: 'Description', type: 'string' } } });
+  const schema = () => ({
+    required: ['value'],
+    properties: {
+      value: {
+        title: 'Value',
+        type: 'string',
+        format: 'textarea',
+        description: 'JSON. Any other text is stored as a string.',
+      },
+      description: { title: 'Description', type: 'string' },
+    },
+  });
   function parsed(text) {
     try {
       return exactly(text);
@@ -35,18 +46,50 @@
       schema,
       initial: v && { value: text(v.value), description: v.description },
       command: (name, values) => `windrow variable put ${name} ${quoted(values.value ?? 'VALUE')}`,
-      run: (name, values) => put({ path: 'variables', name, body: { ...values, value: parsed(values.value) }, old: v, before: before(v), done: list.refresh }),
+      run: (name, values) =>
+        put({
+          path: 'variables',
+          name,
+          body: { ...values, value: parsed(values.value) },
+          old: v,
+          before: before(v),
+          done: list.refresh,
+        }),
     });
   const menu = (v) => [
     { text: 'Edit', icon: Pencil, run: () => edit(v) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'variables', kind: 'variable', name: v.key, version: v.version, text: 'Workflows that read this variable fail from then on.', before: before(v), done: list.refresh }) },
+    {
+      text: 'Delete',
+      icon: Trash,
+      danger: true,
+      run: () =>
+        remove({
+          path: 'variables',
+          kind: 'variable',
+          name: v.key,
+          version: v.version,
+          text: 'Workflows that read this variable fail from then on.',
+          before: before(v),
+          done: list.refresh,
+        }),
+    },
   ];
 </script>
 
-<Listed {list} title="Variables" add="New variable" onadd={() => edit()} icon={Braces} about="Workflows can read variables, for example a limit that you want to change without a new version." heads={['Key', 'Value', 'Updated']}>
+<Listed
+  {list}
+  title="Variables"
+  add="New variable"
+  onadd={() => edit()}
+  icon={Braces}
+  about="Workflows can read variables, for example a limit that you want to change without a new version."
+  heads={['Key', 'Value', 'Updated']}
+>
   {#snippet row(v)}
     <tr>
-      <td><b>{v.key}</b>{#if v.description}<p class="soft small">{v.description}</p>{/if}</td>
+      <td>
+        <b>{v.key}</b>{#if v.description}<p class="soft small">{v.description}</p>{/if}
+      </td>
       <td class="value" data-label="Value"><code class="cut" title={text(v.value)}>{text(v.value)}</code></td>
       <td class="soft" data-label="Updated"><Time at={v.updated_at} /></td>
       <td class="menu-cell"><Menu label="Actions of {v.key}" items={menu(v)} /></td>

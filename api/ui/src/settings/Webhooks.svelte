@@ -23,16 +23,37 @@
     required: ['url', 'events'],
     properties: {
       url: { title: 'URL', type: 'string', description: 'https://…, or mailto: and addresses' },
-      events: { title: 'Events', type: 'string', default: 'task.failure, run.failed', description: 'Types separated by commas. “run.” means all events of runs.' },
+      events: {
+        title: 'Events',
+        type: 'string',
+        default: 'task.failure, run.failed',
+        description: 'Types separated by commas. “run.” means all events of runs.',
+      },
       connection: { title: 'Connection', type: 'string', description: 'Of type SMTP, only for mail' },
-      secret: { title: 'Signing secret', type: 'string', format: 'password', description: '16 to 256 characters. Leave it empty to keep the stored one.' },
+      secret: {
+        title: 'Signing secret',
+        type: 'string',
+        format: 'password',
+        description: '16 to 256 characters. Leave it empty to keep the stored one.',
+      },
       active: { title: 'Active', type: 'boolean', default: true },
     },
   });
   const bodyOf = (v, old) => ({
-    ...(old && { tasks: old.tasks, queues: old.queues, labels: old.labels, timeout: old.timeout, max_attempts: old.max_attempts, max_age: old.max_age, concurrency: old.concurrency }),
+    ...(old && {
+      tasks: old.tasks,
+      queues: old.queues,
+      labels: old.labels,
+      timeout: old.timeout,
+      max_attempts: old.max_attempts,
+      max_age: old.max_age,
+      concurrency: old.concurrency,
+    }),
     ...v,
-    events: v.events.split(',').map((e) => e.trim()).filter(Boolean),
+    events: v.events
+      .split(',')
+      .map((e) => e.trim())
+      .filter(Boolean),
   });
   const valuesOf = (h) => ({ url: h.url, events: h.events.join(', '), connection: h.connection, active: h.active });
 
@@ -44,8 +65,17 @@
       pattern: NAME,
       schema,
       initial: h && valuesOf(h),
-      command: (name, v) => `windrow webhook put ${name} ${quoted(v.url ?? 'URL')} --events ${(v.events ?? '').replaceAll(' ', '')}${v.connection ? ` --connection ${v.connection}` : ''}`,
-      run: (name, values) => put({ path: 'webhooks', name, body: bodyOf(values, h), old: h, before: h && !values.secret && bodyOf(valuesOf(h), h), done: list.refresh }),
+      command: (name, v) =>
+        `windrow webhook put ${name} ${quoted(v.url ?? 'URL')} --events ${(v.events ?? '').replaceAll(' ', '')}${v.connection ? ` --connection ${v.connection}` : ''}`,
+      run: (name, values) =>
+        put({
+          path: 'webhooks',
+          name,
+          body: bodyOf(values, h),
+          old: h,
+          before: h && !values.secret && bodyOf(valuesOf(h), h),
+          done: list.refresh,
+        }),
     });
 
   async function test(h) {
@@ -60,23 +90,54 @@
   }
   const menu = (h) => [
     { text: 'Edit', icon: Pencil, run: () => edit(h) },
-    { text: 'Delete', icon: Trash, danger: true, run: () => remove({ path: 'webhooks', kind: 'webhook', name: h.name, version: h.version, text: 'Events that are not delivered yet are dropped.', done: list.refresh }) },
+    {
+      text: 'Delete',
+      icon: Trash,
+      danger: true,
+      run: () =>
+        remove({
+          path: 'webhooks',
+          kind: 'webhook',
+          name: h.name,
+          version: h.version,
+          text: 'Events that are not delivered yet are dropped.',
+          done: list.refresh,
+        }),
+    },
   ];
 </script>
 
-<Listed {list} title="Webhooks" add="New webhook" onadd={() => edit()} icon={Bell} about="A webhook notifies another system, or people by mail, when a task or a run fails." heads={['Webhook', 'Receiver', 'Events', 'Pending', 'Delivered', 'Given up', 'Test']}>
+<Listed
+  {list}
+  title="Webhooks"
+  add="New webhook"
+  onadd={() => edit()}
+  icon={Bell}
+  about="A webhook notifies another system, or people by mail, when a task or a run fails."
+  heads={['Webhook', 'Receiver', 'Events', 'Pending', 'Delivered', 'Given up', 'Test']}
+>
   {#snippet row(h)}
     <tr aria-current={h.name === route.query.name ? 'true' : undefined}>
-      <td><a class="quiet" href={route.href('settings', 'webhooks', { name: h.name })}>{h.name}</a>{#if !h.active || h.disabled}<span class="tag t-retry" title={h.disabled}>Stopped</span>{/if}</td>
+      <td>
+        <a class="quiet" href={route.href('settings', 'webhooks', { name: h.name })}>
+          {h.name}
+        </a>{#if !h.active || h.disabled}<span class="tag t-retry" title={h.disabled}>Stopped</span>{/if}
+      </td>
       <td class="url" data-label="Receiver"><span class="cut" title={h.url}>{h.url}</span></td>
       <td class="soft" data-label="Events">{h.events.join(', ')}</td>
       <td data-label="Pending">{about(h.pending)}</td>
       <td data-label="Delivered">{about(h.delivered)}</td>
-      <td class:bad={h.given_up} data-label="Given up">{about(h.given_up)}{#if h.dropped}<span title="because more than 100,000 were pending">, {about(h.dropped)} dropped</span>{/if}</td>
+      <td class:bad={h.given_up} data-label="Given up">
+        {about(h.given_up)}{#if h.dropped}<span title="because more than 100,000 were pending">
+            , {about(h.dropped)} dropped
+          </span>{/if}
+      </td>
       <td><button class="small" aria-label="Test {h.name}" onclick={() => test(h)}>Test</button></td>
       <td class="menu-cell"><Menu label="Actions of {h.name}" items={menu(h)} /></td>
     </tr>
-    {#if h.disabled}<tr><td class="fault why" colspan="8">{h.name} was stopped: {h.disabled}. Save it again to restart it.</td></tr>{/if}
+    {#if h.disabled}<tr>
+        <td class="fault why" colspan="8">{h.name} was stopped: {h.disabled}. Save it again to restart it.</td>
+      </tr>{/if}
   {/snippet}
 </Listed>
 {#if chosen}{#key chosen.name}<Deliveries bind:this={deliveries} name={chosen.name} />{/key}{/if}

@@ -4,7 +4,11 @@ import { brief } from '../base/format.js';
 
 const VERBS = { POST: 'Create', PUT: 'Save', DELETE: 'Delete' };
 // Requests whose path does not name the action.
-const KNOWN = { 'POST /v1/tasks': 'Submit task', 'POST /v1/canvas': 'Submit canvas', 'POST /v1/tasks/batch': 'Submit tasks' };
+const KNOWN = {
+  'POST /v1/tasks': 'Submit task',
+  'POST /v1/canvas': 'Submit canvas',
+  'POST /v1/tasks/batch': 'Submit tasks',
+};
 const ID = /^[0-9a-f]{8}-[0-9a-f-]{27}$/;
 
 const one = (kind) => kind.replace(/s$/, '').replaceAll('_', ' ');
@@ -21,7 +25,11 @@ function named(part) {
 }
 
 // Names and the kinds of their parts alternate, as in runs/ID/tasks/NODE.
-const objects = (parts) => parts.filter((_, i) => i % 2 === 0).map(named).join(', ');
+const objects = (parts) =>
+  parts
+    .filter((_, i) => i % 2 === 0)
+    .map(named)
+    .join(', ');
 
 /** deed returns for example "Pause queue mail" for POST /v1/queues/mail/pause. */
 export function deed({ method, path }) {

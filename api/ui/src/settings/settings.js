@@ -7,7 +7,8 @@ import { toasts } from '../base/toasts.svelte.js';
 export const NAME = String.raw`[A-Za-z0-9_][A-Za-z0-9_.:\-]*`;
 
 /** quoted returns a value for a shell. */
-export const quoted = (value) => (/^[\w./:@,*-]+$/.test(value) ? value : `'${String(value).replaceAll("'", String.raw`'\''`)}'`);
+export const quoted = (value) =>
+  /^[\w./:@,*-]+$/.test(value) ? value : `'${String(value).replaceAll("'", String.raw`'\''`)}'`;
 
 /** listOf follows a list of settings. */
 export const listOf = (path) => new Live((signal) => client.all(path, signal), { every: 15_000 });

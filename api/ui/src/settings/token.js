@@ -19,5 +19,7 @@ export const ADMIN = 'admin';
 /** newToken returns the text of a new token. The cluster stores only its hash. */
 export function newToken() {
   const bytes = crypto.getRandomValues(new Uint8Array(33));
-  return `wrt_${btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_')}`;
+  return `wrt_${btoa(String.fromCharCode(...bytes))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')}`;
 }

@@ -22,7 +22,9 @@
         <span class="n">{a.number}</span>
         <span class="bar"><i style:width="{Math.max(2, (took(a) / longest) * 100)}%"></i></span>
         <span class="soft">{span(a.usage?.wall_ms)}</span>
-        <span class="cut" title={a.error?.message}>{a.error ? a.error.message || a.error.type : a.number === succeeded ? 'Succeeded' : 'Waited'}</span>
+        <span class="cut" title={a.error?.message}>
+          {a.error ? a.error.message || a.error.type : a.number === succeeded ? 'Succeeded' : 'Waited'}
+        </span>
         <span class="soft"><Time at={a.started_at} /></span>
       </li>
     {/each}

@@ -28,33 +28,77 @@
     filter.set(Object.fromEntries(Object.keys(FILTERS).map((n) => [n, String(form.get(n)).trim()])));
   }
 
-  const chips = $derived([...Object.entries(FILTERS), ['cause', 'Cause'], ['open', 'Open']].filter(([n]) => filter.own[n]));
-  const HINTS = { queue: 'mail', task: 'crm or crm.sync_contact', worker: 'n1', label: 'team=sales', error: 'timed out', min_duration: '10s' };
+  const chips = $derived(
+    [...Object.entries(FILTERS), ['cause', 'Cause'], ['open', 'Open']].filter(([n]) => filter.own[n]),
+  );
+  const HINTS = {
+    queue: 'mail',
+    task: 'crm or crm.sync_contact',
+    worker: 'n1',
+    label: 'team=sales',
+    error: 'timed out',
+    min_duration: '10s',
+  };
 </script>
 
 <div class="row">
   <form role="search" aria-label="Filter tasks" onsubmit={(e) => e.preventDefault()}>
     <label class="search">
       <Search />
-      <input type="search" aria-label="Search tasks" placeholder="Argument, name, ID or error" value={filter.own.q ?? ''} oninput={typed} spellcheck="false" autocapitalize="off" autocomplete="off" />
+      <input
+        type="search"
+        aria-label="Search tasks"
+        placeholder="Argument, name, ID or error"
+        value={filter.own.q ?? ''}
+        oninput={typed}
+        spellcheck="false"
+        autocapitalize="off"
+        autocomplete="off"
+      />
     </label>
     {#each chips as [name, text] (name)}
-      <span class="chip">{text}: <b class="cut">{filter.own[name]}</b><button type="button" class="plain" aria-label="Remove filter {text}" onclick={() => filter.set({ [name]: '' })}><Close size={14} /></button></span>
+      <span class="chip">
+        {text}: <b class="cut">{filter.own[name]}</b><button
+          type="button"
+          class="plain"
+          aria-label="Remove filter {text}"
+          onclick={() => filter.set({ [name]: '' })}
+        >
+          <Close size={14} />
+        </button>
+      </span>
     {/each}
     {#if filter.anyAge}<span class="soft small">Of any age</span>{/if}
   </form>
   <div class="end">
-    {#if filter.retryable && !grouped}<button onclick={() => retryTasks(filter.retryable)}><Retry />Retry all</button>{/if}
+    {#if filter.retryable && !grouped}<button onclick={() => retryTasks(filter.retryable)}>
+        <Retry />Retry all
+      </button>{/if}
     <Popover bind:open label="Filter">
       {#snippet trigger()}<Add />Filter{/snippet}
       <form class="fields" onsubmit={add}>
         {#each Object.entries(FILTERS) as [name, text] (name)}
-          <label>{text}<input {name} value={filter.own[name] ?? ''} placeholder={HINTS[name]} spellcheck="false" autocapitalize="off" autocomplete="off" /></label>
+          <label>
+            {text}<input
+              {name}
+              value={filter.own[name] ?? ''}
+              placeholder={HINTS[name]}
+              spellcheck="false"
+              autocapitalize="off"
+              autocomplete="off"
+            />
+          </label>
         {/each}
         <button class="main">Apply</button>
       </form>
     </Popover>
-    <label class="group"><input type="checkbox" checked={grouped} onchange={(e) => filter.set({ group: e.currentTarget.checked ? 'cause' : '' })} />Open failures by cause</label>
+    <label class="group">
+      <input
+        type="checkbox"
+        checked={grouped}
+        onchange={(e) => filter.set({ group: e.currentTarget.checked ? 'cause' : '' })}
+      />Open failures by cause
+    </label>
   </div>
 </div>
 

@@ -7,7 +7,10 @@
   import { filter } from './filter.svelte.js';
 
   // The finished tasks over time, as a filter: drag to choose a range.
-  const stats = new Live((signal) => client.get('stats', { ...times.query, task: filter.own.task, queue: filter.own.queue }, signal), { every: 15_000 });
+  const stats = new Live(
+    (signal) => client.get('stats', { ...times.query, task: filter.own.task, queue: filter.own.queue }, signal),
+    { every: 15_000 },
+  );
   $effect(() => stats.start());
 
   const all = $derived(stats.data && buckets(stats.data));
@@ -22,7 +25,15 @@
 </script>
 
 <div>
-  {#if all && applies}<Chart title="Finished tasks" at={all.map((b) => b.time)} {series} bars slim height={72} onselect={(from, to) => times.fix(from, to)} />{/if}
+  {#if all && applies}<Chart
+      title="Finished tasks"
+      at={all.map((b) => b.time)}
+      {series}
+      bars
+      slim
+      height={72}
+      onselect={(from, to) => times.fix(from, to)}
+    />{/if}
 </div>
 
 <style>

@@ -20,9 +20,15 @@
 {#if tasks.length}
   <div role="toolbar" aria-label="Selected tasks">
     <span>{count(tasks.length)} selected</span>
-    <button disabled={!failed.length} onclick={() => retryTasks({ ids: failed.map((t) => t.id) }, failed.length, done)}><Retry />Retry {failed.length || ''}</button>
-    <button disabled={!failed.length} onclick={() => dismiss({ ids: failed.map((t) => t.id) }, failed.length, done)}>Dismiss</button>
-    <button disabled={!open.length} onclick={() => revokeTasks(open, done)}><Revoke />Revoke {open.length || ''}</button>
+    <button disabled={!failed.length} onclick={() => retryTasks({ ids: failed.map((t) => t.id) }, failed.length, done)}>
+      <Retry />Retry {failed.length || ''}
+    </button>
+    <button disabled={!failed.length} onclick={() => dismiss({ ids: failed.map((t) => t.id) }, failed.length, done)}>
+      Dismiss
+    </button>
+    <button disabled={!open.length} onclick={() => revokeTasks(open, done)}>
+      <Revoke />Revoke {open.length || ''}
+    </button>
     <button class="plain" onclick={onclear}>Clear</button>
   </div>
 {/if}

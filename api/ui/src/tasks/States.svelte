@@ -9,7 +9,10 @@
   import { filter, GROUPS } from './filter.svelte.js';
 
   // The statistics do not count steps without code, but one that has timed out is a failure to look at.
-  const steps = new Live((signal) => client.get('tasks', { ...times.query, state: 'failure', task: 'windrow', limit: 1000 }, signal), { every: 60_000, wakes: (s) => s.tasks?.failure });
+  const steps = new Live(
+    (signal) => client.get('tasks', { ...times.query, state: 'failure', task: 'windrow', limit: 1000 }, signal),
+    { every: 60_000, wakes: (s) => s.tasks?.failure },
+  );
   $effect(() => steps.start());
   const failedSteps = $derived(steps.data?.items.filter((t) => codeless(t) && counted(t)).length ?? 0);
 
@@ -18,20 +21,33 @@
   const counts = $derived.by(() => {
     const now = overview.data;
     if (!now || filter.narrow) return {};
-    return { failure: now.ended.failure + failedSteps, 'pending,retry,deferred': now.waiting, started: now.running, success: now.ended.success };
+    return {
+      failure: now.ended.failure + failedSteps,
+      'pending,retry,deferred': now.waiting,
+      started: now.running,
+      success: now.ended.success,
+    };
   });
   const current = $derived(filter.own.state ?? '');
 </script>
 
 <nav aria-label="State">
   {#each GROUPS as g (g.text)}
-    <a href={route.href('tasks', '', { state: g.state, cause: '', open: '', group: '' })} class={g.tone && `t-${g.tone}`} aria-current={current === g.state ? 'true' : undefined}>
+    <a
+      href={route.href('tasks', '', { state: g.state, cause: '', open: '', group: '' })}
+      class={g.tone && `t-${g.tone}`}
+      aria-current={current === g.state ? 'true' : undefined}
+    >
       {#if g.tone}<i></i>{/if}{g.text}
       {#if counts[g.state] !== undefined}<b>{about(counts[g.state])}</b>{/if}
     </a>
   {/each}
 </nav>
-<small>Newest first, but steps stay with their run.{counts.success === undefined ? '' : ' Finished maps and approvals are under All.'}</small>
+<small>
+  Newest first, but steps stay with their run.{counts.success === undefined
+    ? ''
+    : ' Finished maps and approvals are under All.'}
+</small>
 
 <style>
   nav {

@@ -62,17 +62,26 @@
   const later = $derived(task?.ready_at && !ended(task.state) && new Date(task.ready_at) > new Date());
 
   // Positional arguments have the names of their parameters, or else numbers.
-  const given = $derived({ ...Object.fromEntries((task?.args ?? []).map((value, i) => [task.arg_names?.[i] ?? i, value])), ...task?.kwargs });
+  const given = $derived({
+    ...Object.fromEntries((task?.args ?? []).map((value, i) => [task.arg_names?.[i] ?? i, value])),
+    ...task?.kwargs,
+  });
 
   const sentence = $derived.by(() => {
     if (!task) return '';
-    const took = task.resumes ? ` after ${many(task.resumes, 'wait')}` : task.usage ? ` after ${span(task.usage.wall_ms)}` : '';
+    const took = task.resumes
+      ? ` after ${many(task.resumes, 'wait')}`
+      : task.usage
+        ? ` after ${span(task.usage.wall_ms)}`
+        : '';
     const tries = task.attempt > 1 && !task.resumes ? `, on attempt ${task.attempt}` : '';
-    if (task.state === 'success' && !task.started_at && !task.attempt) return `Succeeded ${times.ago(task.finished_at)}, without running.`; // such as after a mark
+    if (task.state === 'success' && !task.started_at && !task.attempt)
+      return `Succeeded ${times.ago(task.finished_at)}, without running.`; // such as after a mark
     if (task.state === 'success') return `${label(shownState(task))} ${times.ago(task.finished_at)}${took}${tries}.`;
     if (task.state === 'failure') return `Failed ${times.ago(task.finished_at)}${took}${tries}.`;
     if (ended(task.state)) return `${label(shownState(task))} ${times.ago(task.finished_at ?? task.created_at)}.`;
-    if (task.state === 'received' || task.state === 'started') return `${task.started_at ? `Started ${times.ago(task.started_at)}` : 'Assigned'}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
+    if (task.state === 'received' || task.state === 'started')
+      return `${task.started_at ? `Started ${times.ago(task.started_at)}` : 'Assigned'}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
     return `${waitText({ ...task, sensor }) || 'Waits for a worker'}.`;
   });
 
@@ -84,23 +93,45 @@
           ['Started', task.started_at && times.exact(task.started_at)],
           ['Finished', task.finished_at && times.exact(task.finished_at)],
           ['Expires', task.expires_at && !ended(task.state) && times.exact(task.expires_at)],
-          [task.attempt > 1 ? 'Last attempt' : 'Used', task.usage && `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`],
+          [
+            task.attempt > 1 ? 'Last attempt' : 'Used',
+            task.usage &&
+              `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`,
+          ],
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],
-          ['Attempt', !built && `${task.attempt}${task.delivery > 1 ? `, delivery ${task.delivery}` : ''}${task.resumes ? `, deferred ${many(task.resumes, 'time')}` : ''}`],
+          [
+            'Attempt',
+            !built &&
+              `${task.attempt}${task.delivery > 1 ? `, delivery ${task.delivery}` : ''}${task.resumes ? `, deferred ${many(task.resumes, 'time')}` : ''}`,
+          ],
           ['Pool', task.pool && `${task.pool}, ${task.pool_slots} slots`],
           ['Unique key', task.unique_key],
           ['Concurrency key', task.concurrency_key],
           ['Fairness key', task.fairness_key],
-          ['Labels', task.labels && Object.entries(task.labels).map(([k, v]) => `${k}=${v}`).join(', ')],
+          [
+            'Labels',
+            task.labels &&
+              Object.entries(task.labels)
+                .map(([k, v]) => `${k}=${v}`)
+                .join(', '),
+          ],
           ['Dismissed', task.dismissed && 'yes'],
           ['Dead letter', task.dead && 'yes'],
           ['Kept until', task.removed_at && times.exact(task.removed_at)],
         ].filter(([, v]) => v)
       : [],
   );
-  const related = $derived(task ? [['Retry of', task.retry_of], [task.node ? 'Retried or marked as' : 'Retried as', task.retried_as], ['Not run because of', task.cause]].filter(([, v]) => v) : []);
+  const related = $derived(
+    task
+      ? [
+          ['Retry of', task.retry_of],
+          [task.node ? 'Retried or marked as' : 'Retried as', task.retried_as],
+          ['Not run because of', task.cause],
+        ].filter(([, v]) => v)
+      : [],
+  );
 </script>
 
 {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
@@ -116,13 +147,19 @@
     {#each related as [name, other] (name)}
       <p class="soft">{name} <a class="mono" href={route.href('tasks', other)}>{short(other)}</a></p>
     {/each}
-    {#if task.node && !brief}<p class="soft">Belongs to <a href={route.href('runs', task.workflow_run, { node: task.node })}>step {task.node} of run {short(task.workflow_run)}</a></p>{/if}
+    {#if task.node && !brief}<p class="soft">
+        Belongs to <a href={route.href('runs', task.workflow_run, { node: task.node })}>
+          step {task.node} of run {short(task.workflow_run)}
+        </a>
+      </p>{/if}
   </div>
   {@render children?.()}
   {#if task.state === 'deferred' && task.module !== 'windrow' && !sensor}
     {#key task.version}<Waiting {task} onchange={read} />{/key}
   {/if}
-  {#if reported !== undefined || 'progress' in task}<Progress value={(!ended(task.state) && reported) || (task.progress ?? reported)} />{/if}
+  {#if reported !== undefined || 'progress' in task}<Progress
+      value={(!ended(task.state) && reported) || (task.progress ?? reported)}
+    />{/if}
   <div class="values">
     {#if task.error?.trace}<Value label="Trace" text={task.error.trace} wrap={false} />{/if}
     {#if task.state === 'success' && 'result' in task}<Value label="Result" value={task.result} name={task.task} />{/if}
@@ -131,16 +168,32 @@
     {#if task.headers}<Value label="Headers" value={task.headers} open={false} />{/if}
   </div>
   {#if !built}<Log {id} live={!ended(task.state)} attempts={task.attempt} onprogress={progressed} />{/if}
-  {#if task.attempts?.length > 1}<Attempts attempts={task.attempts} succeeded={task.state === 'success' && task.attempt} />{/if}
+  {#if task.attempts?.length > 1}<Attempts
+      attempts={task.attempts}
+      succeeded={task.state === 'success' && task.attempt}
+    />{/if}
   <section aria-label="Details">
     <h3>Details</h3>
     <dl class="facts">
       {#if task.run_id && !brief}
         {@const run = task.workflow_run ?? task.run_id}
-        <dt>Run</dt><dd><a class="mono" href={route.href('runs', run, { node: task.node })}>{short(run)}</a></dd>
+        <dt>Run</dt>
+        <dd><a class="mono" href={route.href('runs', run, { node: task.node })}>{short(run)}</a></dd>
       {/if}
-      {#if !built}<dt>Module</dt><dd><a href={route.href('code', task.module, { view: 'source', version: task.version, find: task.task.split('.').at(-1) })}>{task.module}, version {task.version}</a></dd>{/if}
-      {#each facts as [name, value] (name)}<dt>{name}</dt><dd>{value}</dd>{/each}
+      {#if !built}<dt>Module</dt>
+        <dd>
+          <a
+            href={route.href('code', task.module, {
+              view: 'source',
+              version: task.version,
+              find: task.task.split('.').at(-1),
+            })}
+          >
+            {task.module}, version {task.version}
+          </a>
+        </dd>{/if}
+      {#each facts as [name, value] (name)}<dt>{name}</dt>
+        <dd>{value}</dd>{/each}
       <TraceLink of={task} />
     </dl>
   </section>

@@ -94,7 +94,16 @@
 >
   <div class="all" role="rowgroup" style:height="{tasks.rows.length * ROW}px">
     {#each seen as t, i (t.id)}
-      <TaskRow task={t} index={first + i} height={ROW} focused={t.id === at} selected={selected.has(t.id)} onopen={open} onpick={pick} narrow={width < 760} />
+      <TaskRow
+        task={t}
+        index={first + i}
+        height={ROW}
+        focused={t.id === at}
+        selected={selected.has(t.id)}
+        onopen={open}
+        onpick={pick}
+        narrow={width < 760}
+      />
     {/each}
   </div>
 </div>

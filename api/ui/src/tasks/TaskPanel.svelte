@@ -32,10 +32,29 @@
   const menu = $derived(
     task
       ? [
-          !ended(task.state) && { text: 'Revoke', icon: Revoke, danger: true, run: () => revokeTasks([task], () => body.read()) },
-          failed && !retried(task) && !task.dismissed && { text: 'Dismiss', icon: Dismiss, run: () => dismiss({ ids: [task.id] }, 1, () => body.read()) },
-          task.run_id && { text: 'Open run', icon: Run, href: route.href('runs', task.workflow_run ?? task.run_id, { node: task.node }) },
-          { text: `All ${task.task}`, icon: Similar, href: route.href('tasks', '', { task: task.task, state: '', q: '', cause: '', open: '' }) },
+          !ended(task.state) && {
+            text: 'Revoke',
+            icon: Revoke,
+            danger: true,
+            run: () => revokeTasks([task], () => body.read()),
+          },
+          failed &&
+            !retried(task) &&
+            !task.dismissed && {
+              text: 'Dismiss',
+              icon: Dismiss,
+              run: () => dismiss({ ids: [task.id] }, 1, () => body.read()),
+            },
+          task.run_id && {
+            text: 'Open run',
+            icon: Run,
+            href: route.href('runs', task.workflow_run ?? task.run_id, { node: task.node }),
+          },
+          {
+            text: `All ${task.task}`,
+            icon: Similar,
+            href: route.href('tasks', '', { task: task.task, state: '', q: '', cause: '', open: '' }),
+          },
         ]
       : [],
   );
@@ -43,7 +62,9 @@
 
 <Panel label="Task" title={task ? task.shadow || task.task : 'Task'} state={task && shownState(task)} {onclose}>
   {#snippet actions()}
-    {#if failed && !retried(task)}<button class="main small" disabled={busy} onclick={retry}><Retry size={14} />Retry</button>{/if}
+    {#if failed && !retried(task)}<button class="main small" disabled={busy} onclick={retry}>
+        <Retry size={14} />Retry
+      </button>{/if}
     <Menu label="Actions of the task" items={menu} />
   {/snippet}
   {#snippet subtitle()}<span class="mono" title={id}>{brief(id)}</span><Copy text={id} label="Copy ID" />{/snippet}

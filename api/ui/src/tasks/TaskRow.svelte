@@ -13,7 +13,8 @@
 
   const reason = $derived.by(() => {
     if (task.error) return handled(task) + errorText(task.error);
-    if (running(task.state)) return task.started_at && task.worker ? `Since ${times.at(task.started_at)} on ${task.worker}` : '';
+    if (running(task.state))
+      return task.started_at && task.worker ? `Since ${times.at(task.started_at)} on ${task.worker}` : '';
     return ended(task.state) ? '' : waitText(task);
   });
   const failed = $derived((task.state === 'failure' && !retried(task) && !task.dismissed) || task.state === 'retry');
@@ -41,12 +42,22 @@
   style:transform="translateY({index * height}px)"
   onclick={click}
 >
-  <span role="gridcell" class="pick"><input type="checkbox" tabindex="-1" aria-label="Select {task.task}" checked={selected} onclick={(e) => onpick(task.id, e.shiftKey)} /></span>
+  <span role="gridcell" class="pick">
+    <input
+      type="checkbox"
+      tabindex="-1"
+      aria-label="Select {task.task}"
+      checked={selected}
+      onclick={(e) => onpick(task.id, e.shiftKey)}
+    />
+  </span>
   <span role="gridcell" class="state"><State state={shownState(task)} /></span>
   <span role="gridcell" class="name cut" class:alone={!reason} title={callText(task)}><Call {task} /></span>
   <span role="gridcell" class="reason cut" class:failed title={reason}>{reason}</span>
   <span role="gridcell" class="queue cut">{task.queue}</span>
-  <span role="gridcell" class="took" title={task.resumes ? undefined : 'Run time of the last attempt'}>{task.usage && ended(task.state) ? (task.resumes ? many(task.resumes, 'wait') : span(task.usage.wall_ms)) : ''}</span>
+  <span role="gridcell" class="took" title={task.resumes ? undefined : 'Run time of the last attempt'}>
+    {task.usage && ended(task.state) ? (task.resumes ? many(task.resumes, 'wait') : span(task.usage.wall_ms)) : ''}
+  </span>
   <span role="gridcell" class="time"><Time at={task.created_at} /></span>
 </div>
 

@@ -59,10 +59,19 @@
       {#if grouped}
         <div class="causes">
           {#if filter.narrow}<p class="soft">The search and the filters do not apply to this view.</p>{/if}
-          {#if overview.data}<Failures failures={overview.data.failures} truncated={overview.data.failures_truncated} />{/if}
+          {#if overview.data}<Failures
+              failures={overview.data.failures}
+              truncated={overview.data.failures_truncated}
+            />{/if}
         </div>
       {:else if nothing}
-        <Empty icon={Inbox} title="No tasks match" text={filter.anyAge ? 'No stored task matches the filters.' : 'No stored task that was created in this time range matches the filters.'}>
+        <Empty
+          icon={Inbox}
+          title="No tasks match"
+          text={filter.anyAge
+            ? 'No stored task matches the filters.'
+            : 'No stored task that was created in this time range matches the filters.'}
+        >
           {#if Object.keys(filter.own).length}<button onclick={() => filter.clear()}>Clear filters</button>{/if}
         </Empty>
       {:else if !tasks.rows.length && !tasks.fault}
@@ -70,8 +79,14 @@
       {:else}
         <TaskList bind:this={list} bind:selected {tasks} />
       {/if}
-      <Selection tasks={tasks.rows.filter((t) => selected.has(t.id))} onclear={() => (selected = new Set())} ondone={() => tasks.touch()} />
-      <p class="unseen" role="status">{tasks.loading ? '' : `${many(tasks.rows.length, 'task')}${tasks.more ? ' and more' : ''}`}</p>
+      <Selection
+        tasks={tasks.rows.filter((t) => selected.has(t.id))}
+        onclear={() => (selected = new Set())}
+        ondone={() => tasks.touch()}
+      />
+      <p class="unseen" role="status">
+        {tasks.loading ? '' : `${many(tasks.rows.length, 'task')}${tasks.more ? ' and more' : ''}`}
+      </p>
     {/if}
   </section>
   {#if route.id}

@@ -17,7 +17,9 @@
   let busy = $state(false);
 
   const path = $derived(`tasks/${encodeURIComponent(task.id)}`);
-  const signals = $derived(task.waits_for?.startsWith('signal ') ? [...new Set(task.waits_for.slice(7).split(', '))] : []);
+  const signals = $derived(
+    task.waits_for?.startsWith('signal ') ? [...new Set(task.waits_for.slice(7).split(', '))] : [],
+  );
 
   onMount(async () => {
     const read = (query) => client.get(`modules/${encodeURIComponent(task.module)}`, query).catch(() => undefined); // it may be deleted
@@ -41,7 +43,11 @@
   }
 </script>
 
-{#each signals as signal (signal)}<Answer {signal} path="{path}/signals/{encodeURIComponent(signal)}" ondone={sent} />{/each}
+{#each signals as signal (signal)}<Answer
+    {signal}
+    path="{path}/signals/{encodeURIComponent(signal)}"
+    ondone={sent}
+  />{/each}
 <section aria-label="Function">
   <p class="soft">
     Its code is version {task.version}{own?.version === task.version ? `, uploaded ${times.ago(own.created_at)}` : ''}.
@@ -52,12 +58,15 @@
     <button class="small" onclick={() => restartTask(task, onchange)}>Restart</button>
   </p>
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
-  {#if stack && stack.attempt !== task.attempt}<p class="soft">The function has continued since this stack was read.</p>{/if}
+  {#if stack && stack.attempt !== task.attempt}<p class="soft">
+      The function has continued since this stack was read.
+    </p>{/if}
   {#each stack?.frames ?? [] as frame, i (i)}
     <p class="mono">{frame.file}:{frame.line} in {frame.function}</p>
     {#if frame.code}<pre>{frame.code}</pre>{/if}
     <dl class="facts mono">
-      {#each Object.entries(frame.locals ?? {}) as [name, value] (name)}<dt>{name}</dt><dd>{value}</dd>{/each}
+      {#each Object.entries(frame.locals ?? {}) as [name, value] (name)}<dt>{name}</dt>
+        <dd>{value}</dd>{/each}
     </dl>
   {/each}
 </section>

@@ -40,12 +40,21 @@ export function retryTasks(which, count, done) {
       const least = all.more ? 'At least ' : '';
       const runs = all.runs?.length && `${least}${many(all.runs.length, 'workflow run')} will continue`;
       const items = all.items && `${least}${many(all.items, 'map item')} will run again`;
-      return [ids + others, which.since && 'The time range applies to when they failed', runs, items, ...running].filter(Boolean);
+      return [
+        ids + others,
+        which.since && 'The time range applies to when they failed',
+        runs,
+        items,
+        ...running,
+      ].filter(Boolean);
     },
     command: `windrow task retry ${named}`,
     action: 'Retry',
     run: async () => {
-      report(`Retried ${many(await retryAll(which), 'task')}`, { href: route.href('tasks', '', { state: '', cause: '', open: '', q: '' }), text: 'Show' });
+      report(`Retried ${many(await retryAll(which), 'task')}`, {
+        href: route.href('tasks', '', { state: '', cause: '', open: '', q: '' }),
+        text: 'Show',
+      });
       done?.();
     },
   });
@@ -57,7 +66,12 @@ async function retryAll(which) {
   let got;
   const start = performance.now();
   do {
-    got = await client.post('tasks/retry', got && !(Date.parse(which.until) < Date.now()) ? { ...which, until: `${Math.ceil(performance.now() - start)}ms` } : which);
+    got = await client.post(
+      'tasks/retry',
+      got && !(Date.parse(which.until) < Date.now())
+        ? { ...which, until: `${Math.ceil(performance.now() - start)}ms` }
+        : which,
+    );
     sum += got.retried;
   } while (got.more && got.retried && !which.ids);
   return sum;
@@ -68,7 +82,10 @@ export async function retryTask(task) {
   try {
     const got = await client.post(`tasks/${encodeURIComponent(task.id)}/retry`, {});
     if (got.run_id) {
-      report(`Retried ${got.nodes?.join(', ') || task.task} in its run`, { href: route.href('runs', got.run_id), text: 'Open run' });
+      report(`Retried ${got.nodes?.join(', ') || task.task} in its run`, {
+        href: route.href('runs', got.run_id),
+        text: 'Open run',
+      });
     } else {
       report(`Retried ${task.task} as ${brief(got.id)}${got.version ? `, with version ${got.version}` : ''}`);
       route.go('tasks', got.id);
@@ -107,7 +124,9 @@ export function revokeTasks(list, done) {
     danger: true,
     run: async () => {
       // Without terminate, a function that has waited can clean up.
-      await Promise.all(list.map((t) => client.post(`tasks/${encodeURIComponent(t.id)}/revoke`, { terminate: runs > 0 || !t.resumes })));
+      await Promise.all(
+        list.map((t) => client.post(`tasks/${encodeURIComponent(t.id)}/revoke`, { terminate: runs > 0 || !t.resumes })),
+      );
       report(`Revoked ${many(list.length, 'task')}`);
       done?.();
     },

@@ -27,7 +27,11 @@ class Filter {
   /** own holds the filters in the URL. */
   own = $derived(Object.fromEntries(NAMES.filter((n) => route.query[n]).map((n) => [n, route.query[n]])));
   /** anyAge is true for a search, open failures and unfinished tasks, unless the user has chosen a time range. */
-  anyAge = $derived(Boolean(this.own.q || this.own.open || /deferred|started/.test(this.own.state)) && !route.query.range && !route.query.since);
+  anyAge = $derived(
+    Boolean(this.own.q || this.own.open || /deferred|started/.test(this.own.state)) &&
+      !route.query.range &&
+      !route.query.since,
+  );
   #range = $derived(this.anyAge ? {} : times.query);
   /** query selects the tasks in requests. */
   query = $derived({ ...this.#range, ...this.own });

@@ -58,21 +58,24 @@ export class Tasks {
     this.#refresh();
   }
 
-  #refresh = paced(async () => {
-    if (this.loading) return this.touch(); // the response may be older than the change
-    const { signal } = this.#abort;
-    const top = this.rows[this.#first]?.id;
-    const from = this.#first && top ? { until: new Date(born(top) + 1).toISOString() } : {};
-    this.newer = this.#first > 0;
-    try {
-      const page = await this.#page(from, FIRST, signal);
-      if (signal.aborted) return;
-      this.#merge(page, this.#first ? top : '');
-      [this.fault, this.more] = ['', Boolean(this.#cursor)];
-    } catch {
-      // The next change repeats the request, and the frame shows a lost node.
-    }
-  }, () => (this.#filter.q ? SEARCH_PAUSE : undefined));
+  #refresh = paced(
+    async () => {
+      if (this.loading) return this.touch(); // the response may be older than the change
+      const { signal } = this.#abort;
+      const top = this.rows[this.#first]?.id;
+      const from = this.#first && top ? { until: new Date(born(top) + 1).toISOString() } : {};
+      this.newer = this.#first > 0;
+      try {
+        const page = await this.#page(from, FIRST, signal);
+        if (signal.aborted) return;
+        this.#merge(page, this.#first ? top : '');
+        [this.fault, this.more] = ['', Boolean(this.#cursor)];
+      } catch {
+        // The next change repeats the request, and the frame shows a lost node.
+      }
+    },
+    () => (this.#filter.q ? SEARCH_PAUSE : undefined),
+  );
 
   // Replaces the part of the list that the page covers. Rows that no longer
   // match the filter are missing in the page.
@@ -118,7 +121,11 @@ export class Tasks {
     const rows = [];
     let cursor;
     do {
-      const page = await client.get('tasks', { ...this.#filter, ...from, limit: want, ...(cursor && { cursor }) }, signal);
+      const page = await client.get(
+        'tasks',
+        { ...this.#filter, ...from, limit: want, ...(cursor && { cursor }) },
+        signal,
+      );
       signal.throwIfAborted();
       // A list of one state has the rows that its number counts, unless it asks for a name or a text.
       const { state, task, q } = this.#filter;

@@ -19,7 +19,11 @@ const TEXTS = {
   answer: 'Waits for approval',
 };
 // These reasons end with a name.
-const NAMED = { pool: 'Waits for a slot of the pool', concurrency_key: 'Waits for another task with the key', signal: 'Waits for the signal' };
+const NAMED = {
+  pool: 'Waits for a slot of the pool',
+  concurrency_key: 'Waits for another task with the key',
+  signal: 'Waits for the signal',
+};
 
 function sensorText({ waits_for: reason, waits_until: until, sensor }) {
   if (sensor?.workflow) return `Waits for a run of the workflow ${sensor.workflow}`;

@@ -31,7 +31,17 @@
   // A date without a time means the whole day in the schedule's time zone.
   const body = $derived({ start: from, end: to, reprocess, max_active_runs: parallel });
   const path = $derived(`workflows/${encodeURIComponent(name)}/backfill`);
-  const command = $derived(['windrow workflow backfill', name, `--from ${from} --to ${to}`, reprocess !== 'none' && `--reprocess ${reprocess}`, `--max-active-runs ${parallel}`].filter(Boolean).join(' '));
+  const command = $derived(
+    [
+      'windrow workflow backfill',
+      name,
+      `--from ${from} --to ${to}`,
+      reprocess !== 'none' && `--reprocess ${reprocess}`,
+      `--max-active-runs ${parallel}`,
+    ]
+      .filter(Boolean)
+      .join(' '),
+  );
 
   let last = 0;
   $effect(() => {
@@ -52,7 +62,9 @@
     busy = true;
     try {
       const { id } = await client.post(path, body);
-      toasts.show(`Backfilling ${many(total, 'date')}`, { undo: async () => (await client.post(`backfills/${encodeURIComponent(id)}/cancel`, {}), ondone()) });
+      toasts.show(`Backfilling ${many(total, 'date')}`, {
+        undo: async () => (await client.post(`backfills/${encodeURIComponent(id)}/cancel`, {}), ondone()),
+      });
       name = '';
       ondone();
     } catch (f) {
@@ -62,7 +74,12 @@
   }
 </script>
 
-<Dialog open={Boolean(name)} title="Backfill {name}" text="This starts a run for each past date of the schedule." onclose={() => (name = '')}>
+<Dialog
+  open={Boolean(name)}
+  title="Backfill {name}"
+  text="This starts a run for each past date of the schedule."
+  onclose={() => (name = '')}
+>
   <form class="dialog-form" onsubmit={start}>
     <div class="pair">
       <label class="captioned">From<input type="date" bind:value={from} max={to} required /></label>
@@ -76,11 +93,22 @@
         <option value="completed">Run all of them again</option>
       </select>
     </label>
-    <label class="captioned">Runs at the same time<input type="number" min="1" max="1000" bind:value={parallel} required /></label>
+    <label class="captioned">
+      Runs at the same time<input type="number" min="1" max="1000" bind:value={parallel} required />
+    </label>
     <div class="preview" role="status">
       {#if preview}
-        <p><b>{many(total, 'run')}</b>{#if preview.skipped}<span class="soft">, {many(preview.skipped, 'date')} left out</span>{/if}</p>
-        <p class="soft small">{dates.slice(0, SHOWN).map((at) => `${zone.day(at)}, ${zone.clock(at)}`).join(' · ')}{dates.length > SHOWN ? ' …' : ''}{dates.length ? ` (${zone.name})` : ''}</p>
+        <p>
+          <b>{many(total, 'run')}</b>{#if preview.skipped}<span class="soft">
+              , {many(preview.skipped, 'date')} left out
+            </span>{/if}
+        </p>
+        <p class="soft small">
+          {dates
+            .slice(0, SHOWN)
+            .map((at) => `${zone.day(at)}, ${zone.clock(at)}`)
+            .join(' · ')}{dates.length > SHOWN ? ' …' : ''}{dates.length ? ` (${zone.name})` : ''}
+        </p>
       {:else if !fault}
         <p class="soft">Loading …</p>
       {/if}
@@ -89,7 +117,9 @@
     <Command text={command} />
     <div class="buttons">
       <button type="button" onclick={() => (name = '')}>Cancel</button>
-      <button class="main" disabled={busy || !dates.length}>{dates.length ? `Start ${many(total, 'run')}` : 'Start'}</button>
+      <button class="main" disabled={busy || !dates.length}>
+        {dates.length ? `Start ${many(total, 'run')}` : 'Start'}
+      </button>
     </div>
   </form>
 </Dialog>

@@ -21,9 +21,22 @@
   export const touch = () => list.refresh();
 
   const own = $derived(list.data?.filter((b) => b.workflow === workflow));
-  const STATES = [['failed', 'failure'], ['success', 'success'], ['running', 'running'], ['queued', 'waiting'], ['cancelled', 'waiting']];
-  const total = (b) => Math.max(1, STATES.reduce((sum, [s]) => sum + b.runs[s], 0));
-  const text = (b) => STATES.filter(([s]) => b.runs[s]).map(([s]) => `${b.runs[s]} ${s === 'success' ? 'succeeded' : s}`).join(', ');
+  const STATES = [
+    ['failed', 'failure'],
+    ['success', 'success'],
+    ['running', 'running'],
+    ['queued', 'waiting'],
+    ['cancelled', 'waiting'],
+  ];
+  const total = (b) =>
+    Math.max(
+      1,
+      STATES.reduce((sum, [s]) => sum + b.runs[s], 0),
+    );
+  const text = (b) =>
+    STATES.filter(([s]) => b.runs[s])
+      .map(([s]) => `${b.runs[s]} ${s === 'success' ? 'succeeded' : s}`)
+      .join(', ');
 
   const post = async (b, action) => {
     await client.post(`backfills/${encodeURIComponent(b.id)}/${action}`, {});
@@ -32,7 +45,9 @@
   async function steer(b, action) {
     try {
       await post(b, action);
-      toasts.show(action === 'pause' ? 'Paused the backfill. Running runs continue.' : 'Resumed the backfill', { undo: () => post(b, action === 'pause' ? 'resume' : 'pause') });
+      toasts.show(action === 'pause' ? 'Paused the backfill. Running runs continue.' : 'Resumed the backfill', {
+        undo: () => post(b, action === 'pause' ? 'resume' : 'pause'),
+      });
     } catch (f) {
       toasts.fail(f);
     }
@@ -48,7 +63,12 @@
     });
   const menu = (b) =>
     b.state === 'running'
-      ? [b.paused ? { text: 'Resume', icon: Play, run: () => steer(b, 'resume') } : { text: 'Pause', icon: Pause, run: () => steer(b, 'pause') }, { text: 'Cancel', icon: Cancel, danger: true, run: () => cancel(b) }]
+      ? [
+          b.paused
+            ? { text: 'Resume', icon: Play, run: () => steer(b, 'resume') }
+            : { text: 'Pause', icon: Pause, run: () => steer(b, 'pause') },
+          { text: 'Cancel', icon: Cancel, danger: true, run: () => cancel(b) },
+        ]
       : [];
 </script>
 
@@ -57,18 +77,26 @@
     {#each own as b (b.id)}
       <li>
         <div class="head">
-          <a class="quiet" href={route.href('runs', '', { workflow })}>{inZone(timezone).day(b.start)} – {inZone(timezone).day(b.end)}</a>
+          <a class="quiet" href={route.href('runs', '', { workflow })}>
+            {inZone(timezone).day(b.start)} – {inZone(timezone).day(b.end)}
+          </a>
           <State state={b.paused && b.state === 'running' ? 'paused' : b.state} />
           <Menu label="Actions of the backfill" items={menu(b)} />
         </div>
-        <span class="bar" role="img" aria-label={text(b)}>{#each STATES as [s, tone] (s)}<i class="t-{tone}" style:width="{(b.runs[s] / total(b)) * 100}%"></i>{/each}</span>
+        <span class="bar" role="img" aria-label={text(b)}>
+          {#each STATES as [s, tone] (s)}<i class="t-{tone}" style:width="{(b.runs[s] / total(b)) * 100}%"></i>{/each}
+        </span>
         <p class="soft small">{text(b)}{b.skipped ? `, ${b.skipped} left out` : ''}</p>
         {#if b.error}<p class="fault small">{b.error}</p>{/if}
       </li>
     {/each}
   </ul>
 {:else if own}
-  <p class="none soft">{scheduled ? 'A backfill runs the workflow for past dates of its schedule.' : 'A backfill needs a schedule, which says for which dates to run.'}</p>
+  <p class="none soft">
+    {scheduled
+      ? 'A backfill runs the workflow for past dates of its schedule.'
+      : 'A backfill needs a schedule, which says for which dates to run.'}
+  </p>
 {:else if list.fault}
   <p class="fault" role="alert">{list.fault}</p>
 {:else}

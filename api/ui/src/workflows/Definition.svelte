@@ -51,7 +51,9 @@
     <header>
       <label>
         Version of the definition
-        <select value={version} onchange={(e) => set({ version: e.currentTarget.value, from: '' })}>{#each versions as v (v)}<option value={v}>{v}</option>{/each}</select>
+        <select value={version} onchange={(e) => set({ version: e.currentTarget.value, from: '' })}>
+          {#each versions as v (v)}<option value={v}>{v}</option>{/each}
+        </select>
       </label>
       {#if shown}<span class="soft">created <Time at={shown.created_at} /></span>{/if}
       <span class="end">
@@ -60,7 +62,12 @@
       </span>
     </header>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    {#if text}<pre tabindex="0" role="region" aria-label="Definition, as YAML">{#each text.split('\n') as line, i (i)}{@const [, space, key, rest] = /^(\s*(?:- )?)((?:[\w.-]+|"[^"]*"):)?(.*)$/.exec(line)}{space}{#if key}<b>{key}</b>{/if}{rest}{'\n'}{/each}</pre>{:else if !fault}<Skeleton rows={12} />{/if}
+    {#if text}<pre
+        tabindex="0"
+        role="region"
+        aria-label="Definition, as YAML">{#each text.split('\n') as line, i (i)}{@const [, space, key, rest] =
+            /^(\s*(?:- )?)((?:[\w.-]+|"[^"]*"):)?(.*)$/.exec(line)}{space}{#if key}<b>{key}</b
+            >{/if}{rest}{'\n'}{/each}</pre>{:else if !fault}<Skeleton rows={12} />{/if}
   </section>
   {#if versions.length > 1}
     <Section title="Changes" count={changes && many(changes.length, 'field')}>
@@ -81,7 +88,9 @@
             {#if c.new !== undefined}<pre class="new">{shortOf(c.new)}</pre>{/if}
           </li>
         {:else}
-          <li class="soft">{!from ? 'There is no earlier version.' : changes ? 'These definitions do not differ.' : ''}</li>
+          <li class="soft">
+            {!from ? 'There is no earlier version.' : changes ? 'These definitions do not differ.' : ''}
+          </li>
         {/each}
       </ul>
     </Section>

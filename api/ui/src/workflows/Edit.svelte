@@ -36,7 +36,14 @@
   }
 
   const put = async (dry_run) =>
-    (await client.fetch(`workflows/${encodeURIComponent(name)}`, { method: 'PUT', query: { dry_run }, body: text, headers: { 'Content-Type': 'application/yaml', ...ifVersion(old ? old.version : ABSENT) } })).json();
+    (
+      await client.fetch(`workflows/${encodeURIComponent(name)}`, {
+        method: 'PUT',
+        query: { dry_run },
+        body: text,
+        headers: { 'Content-Type': 'application/yaml', ...ifVersion(old ? old.version : ABSENT) },
+      })
+    ).json();
 
   function typed() {
     checked = undefined;
@@ -70,12 +77,46 @@
   }
 </script>
 
-<Dialog {open} wide title={old ? `Edit ${name}` : 'New workflow'} text={old ? 'This creates a new version for future runs. Unfinished runs keep theirs.' : undefined} onclose={() => (open = false)}>
+<Dialog
+  {open}
+  wide
+  title={old ? `Edit ${name}` : 'New workflow'}
+  text={old ? 'This creates a new version for future runs. Unfinished runs keep theirs.' : undefined}
+  onclose={() => (open = false)}
+>
   <form class="dialog-form" onsubmit={save}>
-    {#if old?.module}<p class="soft">This workflow belongs to module {old.module}. The next upload of the module replaces your changes.</p>{/if}
-    {#if !old}<label class="captioned">Name<input bind:value={name} oninput={typed} required pattern="[A-Za-z0-9_][A-Za-z0-9_.\-]*" spellcheck="false" autocapitalize="off" autocomplete="off" /></label>{/if}
-    <label class="captioned">Definition<textarea class="mono" rows="16" bind:value={text} oninput={typed} required spellcheck="false" autocapitalize="off" autocomplete="off"></textarea></label>
-    <p role="status" class:soft={!checked} class:valid={checked}>{checked ? `Valid: ${many(checked.task_count, 'step')}` : fault ? '' : 'The server checks the definition while you write.'}</p>
+    {#if old?.module}<p class="soft">
+        This workflow belongs to module {old.module}. The next upload of the module replaces your changes.
+      </p>{/if}
+    {#if !old}<label class="captioned">
+        Name<input
+          bind:value={name}
+          oninput={typed}
+          required
+          pattern="[A-Za-z0-9_][A-Za-z0-9_.\-]*"
+          spellcheck="false"
+          autocapitalize="off"
+          autocomplete="off"
+        />
+      </label>{/if}
+    <label class="captioned">
+      Definition<textarea
+        class="mono"
+        rows="16"
+        bind:value={text}
+        oninput={typed}
+        required
+        spellcheck="false"
+        autocapitalize="off"
+        autocomplete="off"></textarea>
+    </label>
+    <p role="status" class:soft={!checked} class:valid={checked}>
+      {checked
+        ? `Valid: ${many(checked.task_count, 'step')}`
+        : fault
+          ? ''
+          : 'The server checks the definition while you write.'}
+    </p>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text="windrow workflow apply {name || 'NAME'}.yaml" />
     <div class="buttons">

@@ -57,7 +57,12 @@
 
   const seen = $derived.by(() => {
     const [left, top] = [Math.floor(corner.x / step) * step, Math.floor(corner.y / step) * step];
-    return { left: left / zoom, top: top / zoom, right: (left + width + step) / zoom, bottom: (top + height + step) / zoom };
+    return {
+      left: left / zoom,
+      top: top / zoom,
+      right: (left + width + step) / zoom,
+      bottom: (top + height + step) / zoom,
+    };
   });
   const inside = (b) => b.x < seen.right && b.x + b.width > seen.left && b.y < seen.bottom && b.y + b.height > seen.top;
   const boxes = $derived(far || !settled ? [] : drawn.boxes.filter(inside));
@@ -69,21 +74,37 @@
     if (!rows.length) return '';
     const [a, b] = [stateOf(placed.get(e.from)), stateOf(placed.get(e.to))];
     if (a === 'skipped' || b === 'skipped') return 'skipped';
-    return ['success', 'approved', 'rejected', 'answered'].includes(a) && !['pending', undefined, 'upstream_failed'].includes(b) ? 'taken' : '';
+    return ['success', 'approved', 'rejected', 'answered'].includes(a) &&
+      !['pending', undefined, 'upstream_failed'].includes(b)
+      ? 'taken'
+      : '';
   }
   // An edge can cross the visible part although both of its boxes are outside.
   const crosses = ({ from, to }) => {
     const [a, b] = [placed.get(from), placed.get(to)];
-    return a.x < seen.right && b.x + b.width > seen.left && Math.min(a.y, b.y) < seen.bottom && Math.max(a.y, b.y) + a.height > seen.top;
+    return (
+      a.x < seen.right &&
+      b.x + b.width > seen.left &&
+      Math.min(a.y, b.y) < seen.bottom &&
+      Math.max(a.y, b.y) + a.height > seen.top
+    );
   };
   // The lines of a large graph follow from its boxes. Only those in sight are needed.
   const lined = (e) => (e.path ? e : { ...e, ...bend(placed.get(e.from), placed.get(e.to)) });
-  const edges = $derived(settled ? (far ? shapesOf(drawn.edges.map(lined), [''], () => '') : shapesOf(drawn.edges.filter(crosses).map(lined), KINDS, kindOf)) : []);
+  const edges = $derived(
+    settled
+      ? far
+        ? shapesOf(drawn.edges.map(lined), [''], () => '')
+        : shapesOf(drawn.edges.filter(crosses).map(lined), KINDS, kindOf)
+      : [],
+  );
 
   // From far away, all boxes of a state are one shape.
   const shapes = $derived.by(() => {
     const all = {};
-    if (far && drawn) for (const b of drawn.boxes) (all[tone(stateOf(b))] ??= []).push(`M${b.x} ${b.y}h${b.width}v${b.height}h${-b.width}z`);
+    if (far && drawn)
+      for (const b of drawn.boxes)
+        (all[tone(stateOf(b))] ??= []).push(`M${b.x} ${b.y}h${b.width}v${b.height}h${-b.width}z`);
     return Object.entries(all);
   });
 
@@ -91,7 +112,13 @@
     if (b.group) return `${count(b.names.length)} steps`;
     const r = known.get(b.name);
     const items = bundles?.get(b.name)?.count;
-    const what = !r ? (b.kind === 'task' ? '' : b.kind.replace('_', ' ')) : r.to && !r.idle ? tookText(r) : word(r.shown);
+    const what = !r
+      ? b.kind === 'task'
+        ? ''
+        : b.kind.replace('_', ' ')
+      : r.to && !r.idle
+        ? tookText(r)
+        : word(r.shown);
     return [what, items && `×${count(items)}`].filter(Boolean).join('  ');
   }
 
@@ -111,7 +138,8 @@
 
   // The event can arrive after the graph was removed.
   function scrolled() {
-    if (box && (box.scrollLeft !== corner.x || box.scrollTop !== corner.y)) corner = { x: box.scrollLeft, y: box.scrollTop };
+    if (box && (box.scrollLeft !== corner.x || box.scrollTop !== corner.y))
+      corner = { x: box.scrollLeft, y: box.scrollTop };
   }
 
   function show(name) {
@@ -145,7 +173,10 @@
     if (!drawn || settled) return;
     untrack(() => {
       area = { width: box.clientWidth, height: box.clientHeight };
-      const wanted = node || rows.find((r) => r.state === 'failure')?.node || rows.find((r) => /start|receiv|retry/.test(r.state))?.node;
+      const wanted =
+        node ||
+        rows.find((r) => r.state === 'failure')?.node ||
+        rows.find((r) => /start|receiv|retry/.test(r.state))?.node;
       const b = wanted ? boxOf(wanted) : start();
       if (b && (drawn.width > width || drawn.height > height)) scrollTo(b);
       settled = true;
@@ -192,10 +223,24 @@
 
 <div class="graph">
   <form role="search" aria-label="Find a step" onsubmit={find}>
-    {#if plan.nodes.size > 12}<input type="search" aria-label="Find a step" placeholder="Find a step" bind:value={search} spellcheck="false" autocomplete="off" />{/if}
-    {#if plan.groups.size}<button type="button" onclick={() => (folded = new Set(folded.size ? [] : plan.groups.keys()))}>{folded.size ? 'Unfold' : 'Fold'} groups</button>{/if}
+    {#if plan.nodes.size > 12}<input
+        type="search"
+        aria-label="Find a step"
+        placeholder="Find a step"
+        bind:value={search}
+        spellcheck="false"
+        autocomplete="off"
+      />{/if}
+    {#if plan.groups.size}<button
+        type="button"
+        onclick={() => (folded = new Set(folded.size ? [] : plan.groups.keys()))}
+      >
+        {folded.size ? 'Unfold' : 'Fold'} groups
+      </button>{/if}
     <span class="zoom">
-      <button type="button" class="plain icon" aria-label="Zoom out" onclick={() => scale(zoom / 1.4)}><Minus /></button>
+      <button type="button" class="plain icon" aria-label="Zoom out" onclick={() => scale(zoom / 1.4)}>
+        <Minus />
+      </button>
       <button type="button" class="plain icon" aria-label="Fit" onclick={fit}><Fit /></button>
       <button type="button" class="plain icon" aria-label="Zoom in" onclick={() => scale(zoom * 1.4)}><Plus /></button>
     </span>
@@ -219,7 +264,14 @@
       <!-- svelte-ignore a11y_no_static_element_interactions -->
       <div class="sheet" style:width="{drawn.width * zoom}px" style:height="{drawn.height * zoom}px" ondblclick={enter}>
         <svg viewBox="0 0 {drawn.width} {drawn.height}" aria-hidden="true">
-          {#each drawn.frames as f (f.id)}<rect class="frame" x={f.x} y={f.y} width={f.width} height={f.height} rx="10" />{/each}
+          {#each drawn.frames as f (f.id)}<rect
+              class="frame"
+              x={f.x}
+              y={f.y}
+              width={f.width}
+              height={f.height}
+              rx="10"
+            />{/each}
           {#each edges as e (e.kind)}
             <path class="edge {e.kind}" class:thin={far} d={e.lines} />
             {#if !far}<path class="head {e.kind}" d={e.heads} />{/if}
@@ -229,10 +281,26 @@
         {#if !far}
           <div class="boxes" style:transform="scale({zoom})">
             {#each drawn.frames as f (f.id)}
-              <button class="title" style:left="{f.x + 4}px" style:top="{f.y}px" aria-label="Fold group {f.group}" onclick={() => fold(f.group)}>{f.group.slice(f.group.lastIndexOf('.') + 1)}</button>
+              <button
+                class="title"
+                style:left="{f.x + 4}px"
+                style:top="{f.y}px"
+                aria-label="Fold group {f.group}"
+                onclick={() => fold(f.group)}
+              >
+                {f.group.slice(f.group.lastIndexOf('.') + 1)}
+              </button>
             {/each}
             {#each boxes as b (b.id)}
-              <GraphBox box={b} state={stateOf(b)} detail={detail(b)} many={bundles?.get(b.name)?.count > 1} picked={b.name === node} href={b.group ? undefined : href(b.name)} onfold={() => fold(b.group)} />
+              <GraphBox
+                box={b}
+                state={stateOf(b)}
+                detail={detail(b)}
+                many={bundles?.get(b.name)?.count > 1}
+                picked={b.name === node}
+                href={b.group ? undefined : href(b.name)}
+                onfold={() => fold(b.group)}
+              />
             {/each}
           </div>
         {/if}

@@ -15,7 +15,15 @@
 {/snippet}
 
 {#if box.group}
-  <button class="{look} many" class:one={!detail} {style} aria-label="Unfold group {box.group}, {box.names.length} steps{state ? `, ${word(state)}` : ''}" onclick={onfold}>{@render content()}</button>
+  <button
+    class="{look} many"
+    class:one={!detail}
+    {style}
+    aria-label="Unfold group {box.group}, {box.names.length} steps{state ? `, ${word(state)}` : ''}"
+    onclick={onfold}
+  >
+    {@render content()}
+  </button>
 {:else}
   <a class={look} class:one={!detail} class:many class:picked {href} {style}>{@render content()}</a>
 {/if}

@@ -19,19 +19,28 @@
     return chosen?.start();
   });
   const run = $derived(view?.run);
-  const rows = $derived(run ? timelineOf(run, view.tasks, Math.max(times.now, Date.parse(run.finished_at) || Date.now())).rows : []);
-  const href = (node) => (id ? route.href('runs', id, { node, view: 'graph' }) : route.href('workflows', runs.workflow, { view: 'definition' }));
+  const rows = $derived(
+    run ? timelineOf(run, view.tasks, Math.max(times.now, Date.parse(run.finished_at) || Date.now())).rows : [],
+  );
+  const href = (node) =>
+    id
+      ? route.href('runs', id, { node, view: 'graph' })
+      : route.href('workflows', runs.workflow, { view: 'definition' });
 </script>
 
 {#if runs.dates.length}
   <label>
     States of the run
     <select value={id} onchange={(e) => route.go('workflows', runs.workflow, { at: e.currentTarget.value }, true)}>
-      {#each runs.dates.toReversed() as d (d.at)}<option value={d.run.id}>{times.runDate(d.run)}, {label(d.run.state)}</option>{/each}
+      {#each runs.dates.toReversed() as d (d.at)}<option value={d.run.id}>
+          {times.runDate(d.run)}, {label(d.run.state)}
+        </option>{/each}
     </select>
   </label>
 {/if}
-{#if run && run.version !== version}<p class="soft">This graph is version {version} of the definition. The run used version {run.version}.</p>{/if}
+{#if run && run.version !== version}<p class="soft">
+    This graph is version {version} of the definition. The run used version {run.version}.
+  </p>{/if}
 {#if run || !runs.dates.length}
   <Graph {plan} {rows} bundles={view?.bundles} {href} />
 {:else}

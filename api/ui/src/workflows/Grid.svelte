@@ -30,7 +30,11 @@
   const dates = $derived(runs.dates);
   const median = $derived(usual(dates.map((d) => d.run)));
   const rows = $derived(
-    search ? [...plan.nodes.values()].filter((n) => n.name.toLowerCase().includes(search.toLowerCase())).map((n) => ({ name: n.name, label: n.name, depth: 0 })) : rowsOf(plan, folded),
+    search
+      ? [...plan.nodes.values()]
+          .filter((n) => n.name.toLowerCase().includes(search.toLowerCase()))
+          .map((n) => ({ name: n.name, label: n.name, depth: 0 }))
+      : rowsOf(plan, folded),
   );
   const first = $derived(Math.max(0, Math.min(Math.floor(scroll / ROW), rows.length) - AROUND));
   const seen = $derived(rows.slice(first, Math.ceil((scroll + height) / ROW) + AROUND));
@@ -52,7 +56,16 @@
     }),
   );
 
-  const told = ({ at, run, tries }) => [runs.zone.exact(at), label(run.state), runEnded(run.state) && span(took(run)), run.type !== 'scheduled' && run.type, tries > 1 && `the newest of ${tries} runs`].filter(Boolean).join(', ');
+  const told = ({ at, run, tries }) =>
+    [
+      runs.zone.exact(at),
+      label(run.state),
+      runEnded(run.state) && span(took(run)),
+      run.type !== 'scheduled' && run.type,
+      tries > 1 && `the newest of ${tries} runs`,
+    ]
+      .filter(Boolean)
+      .join(', ');
 
   function stateOf(row, run) {
     const course = runs.courses.get(run.id);
@@ -88,7 +101,16 @@
   function key(event) {
     const [r, c] = active;
     const page = Math.max(1, Math.floor(height / ROW) - 1);
-    const steps = { ArrowDown: [1, 0], ArrowUp: [-1, 0], ArrowRight: [0, 1], ArrowLeft: [0, -1], PageDown: [page, 0], PageUp: [-page, 0], Home: [-rows.length, 0], End: [rows.length, 0] };
+    const steps = {
+      ArrowDown: [1, 0],
+      ArrowUp: [-1, 0],
+      ArrowRight: [0, 1],
+      ArrowLeft: [0, -1],
+      PageDown: [page, 0],
+      PageUp: [-page, 0],
+      Home: [-rows.length, 0],
+      End: [rows.length, 0],
+    };
     if (event.target !== box) return;
     if (event.key === 'Enter' || event.key === ' ') {
       event.preventDefault();
@@ -112,7 +134,9 @@
   aria-rowcount={rows.length + 1}
   aria-colcount={dates.length + 1}
   aria-busy={runs.loading}
-  aria-activedescendant={active[0] >= first && active[0] < first + seen.length ? `g-${active[0]}-${active[1]}` : undefined}
+  aria-activedescendant={active[0] >= first && active[0] < first + seen.length
+    ? `g-${active[0]}-${active[1]}`
+    : undefined}
   tabindex="0"
   style:--runs={dates.length}
   bind:this={box}
@@ -123,14 +147,18 @@
   onkeydown={key}
 >
   <div class="row runs" role="row" aria-rowindex="1">
-    <span class="name soft small" role="columnheader">{rows.length ? `Duration; dates in ${runs.zone.name}` : 'No steps match'}</span>
+    <span class="name soft small" role="columnheader">
+      {rows.length ? `Duration; dates in ${runs.zone.name}` : 'No steps match'}
+    </span>
     {#each dates as d, i (d.at)}
       <span class="run t-{tone(d.run.state)}" role="columnheader">
         <a href={route.href('runs', d.run.id)} tabindex="-1" title={told(d)}>
           {#if heads[i].above}<em>{heads[i].above}</em>{/if}
           <span>{heads[i].text}</span>
           <span class="unseen">{label(d.run.state)}</span>
-          <span class="bar"><i style:height="{Math.round(level(d.run, median) * 44)}px" class:filled={d.run.type === 'backfill'}></i></span>
+          <span class="bar">
+            <i style:height="{Math.round(level(d.run, median) * 44)}px" class:filled={d.run.type === 'backfill'}></i>
+          </span>
         </a>
       </span>
     {/each}
@@ -138,7 +166,15 @@
   <div class="all" role="rowgroup" style:height="{rows.length * ROW}px">
     {#each seen as row, i (row.path ? `/${row.path}` : row.name)}
       {@const y = first + i}
-      <div class="row" class:group={row.path} role="row" aria-rowindex={y + 2} aria-level={row.depth + 1} aria-expanded={row.path ? !row.folded : undefined} style:transform="translateY({y * ROW}px)">
+      <div
+        class="row"
+        class:group={row.path}
+        role="row"
+        aria-rowindex={y + 2}
+        aria-level={row.depth + 1}
+        aria-expanded={row.path ? !row.folded : undefined}
+        style:transform="translateY({y * ROW}px)"
+      >
         <span
           class="name"
           class:active={active[0] === y && active[1] === 0}
@@ -147,11 +183,30 @@
           data-at="{y} 0"
           aria-label={row.path ? `${row.label}, ${row.names.length} steps` : row.label}
           style:padding-left="{row.depth * 14}px"
-          title={row.path ?? row.name}><span class="cut">{#if row.path}<i class="fold">{row.folded ? '▸' : '▾'}</i>{/if}{row.label}{#if row.path}<small>{row.names.length}</small>{/if}</span></span
+          title={row.path ?? row.name}
         >
+          <span class="cut">
+            {#if row.path}<i class="fold">{row.folded ? '▸' : '▾'}</i>{/if}{row.label}{#if row.path}<small>
+                {row.names.length}
+              </small>{/if}
+          </span>
+        </span>
         {#each dates as d, x (d.at)}
           {@const state = stateOf(row, d.run)}
-          <b class="t-{tone(state)} s-{state}" class:active={active[0] === y && active[1] === x + 1} role="gridcell" id="g-{y}-{x + 1}" data-at="{y} {x + 1}" aria-label="{row.label}: {state ? label(state) : runs.courses.has(d.run.id) ? 'not in this run' : 'loading'}"><i>{state && state !== 'success' ? sign(state) : ''}</i></b>
+          <b
+            class="t-{tone(state)} s-{state}"
+            class:active={active[0] === y && active[1] === x + 1}
+            role="gridcell"
+            id="g-{y}-{x + 1}"
+            data-at="{y} {x + 1}"
+            aria-label="{row.label}: {state
+              ? label(state)
+              : runs.courses.has(d.run.id)
+                ? 'not in this run'
+                : 'loading'}"
+          >
+            <i>{state && state !== 'success' ? sign(state) : ''}</i>
+          </b>
         {/each}
       </div>
     {/each}

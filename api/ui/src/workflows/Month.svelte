@@ -13,24 +13,42 @@
   const months = $derived(monthsOf(runs.dates, runs.zone.iso));
   const title = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
 
-  const worst = (day) => day.dates.find((d) => d.run.state === 'failed') ?? day.dates.find((d) => d.run.state !== 'success') ?? day.dates.at(-1);
-  const href = (day) => (day.dates.length === 1 ? route.href('runs', day.dates[0].run.id) : route.href('runs', '', { workflow: runs.workflow, ...dayRange(day) }));
+  const worst = (day) =>
+    day.dates.find((d) => d.run.state === 'failed') ??
+    day.dates.find((d) => d.run.state !== 'success') ??
+    day.dates.at(-1);
+  const href = (day) =>
+    day.dates.length === 1
+      ? route.href('runs', day.dates[0].run.id)
+      : route.href('runs', '', { workflow: runs.workflow, ...dayRange(day) });
   // The list selects runs by their creation, which is another day after a backfill.
   function dayRange(day) {
     const created = day.dates.map((d) => Date.parse(d.run.created_at));
-    return { range: '', since: new Date(Math.min(...created)).toISOString(), until: new Date(Math.max(...created) + 1).toISOString() };
+    return {
+      range: '',
+      since: new Date(Math.min(...created)).toISOString(),
+      until: new Date(Math.max(...created) + 1).toISOString(),
+    };
   }
   const failed = (day) => day.dates.filter((d) => d.run.state === 'failed').length;
-  const text = (day) => (day.dates.length > 1 ? `${count(day.dates.reduce((n, d) => n + d.tries, 0))} runs` : day.dates[0].run.finished_at ? span(took(day.dates[0].run)) : label(day.dates[0].run.state));
+  const text = (day) =>
+    day.dates.length > 1
+      ? `${count(day.dates.reduce((n, d) => n + d.tries, 0))} runs`
+      : day.dates[0].run.finished_at
+        ? span(took(day.dates[0].run))
+        : label(day.dates[0].run.state);
 
   let backfill = $state();
   let from = $state.raw();
   let to = $state.raw();
   let pressed = false;
-  const between = (day) => from && to && from !== to && day.at >= Math.min(from.at, to.at) && day.at <= Math.max(from.at, to.at);
+  const between = (day) =>
+    from && to && from !== to && day.at >= Math.min(from.at, to.at) && day.at <= Math.max(from.at, to.at);
 
   const dayOf = (event) => {
-    const at = Number(document.elementFromPoint(event.clientX, event.clientY)?.closest('[data-day]')?.getAttribute('data-day'));
+    const at = Number(
+      document.elementFromPoint(event.clientX, event.clientY)?.closest('[data-day]')?.getAttribute('data-day'),
+    );
     return months.flatMap((m) => m.days).find((d) => d?.at === at);
   };
   function down(event) {
@@ -53,21 +71,35 @@
 
 <svelte:window onpointerup={up} />
 
-<p class="soft small hint">Days in {runs.zone.name}. {runs.more ? `Only the newest ${count(runs.items.length)} runs are counted. ` : ''}Drag over days to backfill them.</p>
+<p class="soft small hint">
+  Days in {runs.zone.name}. {runs.more ? `Only the newest ${count(runs.items.length)} runs are counted. ` : ''}Drag over
+  days to backfill them.
+</p>
 <!-- svelte-ignore a11y_no_static_element_interactions -->
 <div class="months" onpointerdown={down} onpointermove={move}>
   {#each months as m (m.id)}
     <section aria-label={title.format(m.at)}>
       <h2>{title.format(m.at)}</h2>
       <div class="days">
-        {#each ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as d (d)}<span class="weekday" aria-hidden="true">{d}</span>{/each}
+        {#each ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as d (d)}<span class="weekday" aria-hidden="true">
+            {d}
+          </span>{/each}
         {#each m.days as day, i (day?.key ?? i)}
           {#if !day}
             <span></span>
           {:else if day.dates.length}
             {@const state = worst(day).run.state}
-            <a class="day t-{tone(state)} s-{state}" class:between={between(day)} data-day={day.at} draggable="false" href={href(day)} title={worst(day).run.error?.message}>
-              <b>{day.number}</b><span class="unseen">{label(state)}</span><span class="text">{failed(day) > 1 ? `${failed(day)} failed` : text(day)}</span>
+            <a
+              class="day t-{tone(state)} s-{state}"
+              class:between={between(day)}
+              data-day={day.at}
+              draggable="false"
+              href={href(day)}
+              title={worst(day).run.error?.message}
+            >
+              <b>{day.number}</b><span class="unseen">{label(state)}</span><span class="text">
+                {failed(day) > 1 ? `${failed(day)} failed` : text(day)}
+              </span>
             </a>
           {:else}
             <span class="day none" class:between={between(day)} data-day={day.at}><b>{day.number}</b></span>

@@ -14,7 +14,15 @@
   const median = $derived(usual(dates.map((d) => d.run)));
   const failed = $derived(dates.filter((d) => d.run.state === 'failed').length);
   const text = ({ run, tries }) =>
-    [`${times.runDate(run)}: ${label(run.state)}`, runEnded(run.state) && span(took(run)), run.type === 'backfill' && 'backfill', tries > 1 && `${tries} runs`, run.error?.message].filter(Boolean).join(', ');
+    [
+      `${times.runDate(run)}: ${label(run.state)}`,
+      runEnded(run.state) && span(took(run)),
+      run.type === 'backfill' && 'backfill',
+      tries > 1 && `${tries} runs`,
+      run.error?.message,
+    ]
+      .filter(Boolean)
+      .join(', ');
 
   function open(event) {
     const bar = event.target.closest('[data-run]');
@@ -23,10 +31,17 @@
 </script>
 
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-<span class="bars" role="img" aria-label="Last runs of {name}: {many(dates.length, 'date')}, {failed} failed" onclick={open}>
+<span
+  class="bars"
+  role="img"
+  aria-label="Last runs of {name}: {many(dates.length, 'date')}, {failed} failed"
+  onclick={open}
+>
   {#each { length: SHOWN - dates.length }, i (i)}<span><i></i></span>{/each}
   {#each dates as d (d.at)}
-    <span class="t-{tone(d.run.state)}" data-run={d.run.id} title={text(d)}><i style:height="{Math.round(level(d.run, median) * 100)}%" class:filled={d.run.type === 'backfill'}></i></span>
+    <span class="t-{tone(d.run.state)}" data-run={d.run.id} title={text(d)}>
+      <i style:height="{Math.round(level(d.run, median) * 100)}%" class:filled={d.run.type === 'backfill'}></i>
+    </span>
   {/each}
 </span>
 

@@ -17,15 +17,30 @@
 
 {#if runs.dates.length}
   <div class="tools">
-    {#if plan.nodes.size > 12 && look === 'grid'}<input type="search" aria-label="Find steps" placeholder="Find steps" bind:value={search} spellcheck="false" autocomplete="off" />{/if}
+    {#if plan.nodes.size > 12 && look === 'grid'}<input
+        type="search"
+        aria-label="Find steps"
+        placeholder="Find steps"
+        bind:value={search}
+        spellcheck="false"
+        autocomplete="off"
+      />{/if}
     <span class="switch" role="group" aria-label="Show runs as">
       {#each Object.entries(LOOKS) as [name, text] (name)}
-        <a class="button small" href={route.href('workflows', runs.workflow, { as: name === 'grid' ? '' : name })} aria-current={name === look ? 'true' : undefined}>{text}</a>
+        <a
+          class="button small"
+          href={route.href('workflows', runs.workflow, { as: name === 'grid' ? '' : name })}
+          aria-current={name === look ? 'true' : undefined}
+        >
+          {text}
+        </a>
       {/each}
     </span>
     <span class="end">
       <a href={route.href('runs', '', { workflow: runs.workflow })}>All runs as a list</a>
-      {#if runs.more}<button class="small" disabled={runs.loading} onclick={() => runs.extend()}>Older runs</button>{/if}
+      {#if runs.more}<button class="small" disabled={runs.loading} onclick={() => runs.extend()}>
+          Older runs
+        </button>{/if}
     </span>
   </div>
   {#if look === 'grid'}<Grid {plan} {runs} {search} />{:else}<Month {runs} />{/if}

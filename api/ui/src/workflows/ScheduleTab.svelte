@@ -69,13 +69,23 @@
 
 <div class="parts">
   <Section title="Schedule">
-    {#snippet actions()}{#if before && editing}<button class="small plain" onclick={remove}>Remove</button>{/if}{/snippet}
+    {#snippet actions()}{#if before && editing}<button class="small plain" onclick={remove}>
+          Remove
+        </button>{/if}{/snippet}
     {#if editing}
       <form onsubmit={save}>
         <ClockForm bind:texts />
-        {#if timed}<NextTimes name={workflow.name} definition={{ ...definition, workflow: workflow.name, params }} bind:fault />{/if}
-        {#if workflow.module}<p class="soft small">This workflow belongs to module {workflow.module}. The next upload of the module replaces your changes.</p>{/if}
-        <div class="buttons"><button class="main" disabled={busy || Boolean(fault) || !timed}>Save schedule</button></div>
+        {#if timed}<NextTimes
+            name={workflow.name}
+            definition={{ ...definition, workflow: workflow.name, params }}
+            bind:fault
+          />{/if}
+        {#if workflow.module}<p class="soft small">
+            This workflow belongs to module {workflow.module}. The next upload of the module replaces your changes.
+          </p>{/if}
+        <div class="buttons">
+          <button class="main" disabled={busy || Boolean(fault) || !timed}>Save schedule</button>
+        </div>
       </form>
     {:else}
       <p class="none soft">{workflow.name} runs only when somebody starts it.</p>
@@ -83,8 +93,15 @@
     {/if}
   </Section>
   <Section title="Backfills">
-    {#snippet actions()}<button class="small" disabled={!before} onclick={() => backfill.ask(workflow.name)}>Backfill past dates</button>{/snippet}
-    <Backfills timezone={workflow.definition.schedule?.timezone} bind:this={backfills} workflow={workflow.name} scheduled={Boolean(before)} />
+    {#snippet actions()}<button class="small" disabled={!before} onclick={() => backfill.ask(workflow.name)}>
+        Backfill past dates
+      </button>{/snippet}
+    <Backfills
+      timezone={workflow.definition.schedule?.timezone}
+      bind:this={backfills}
+      workflow={workflow.name}
+      scheduled={Boolean(before)}
+    />
   </Section>
 </div>
 <Backfill timezone={workflow.definition.schedule?.timezone} bind:this={backfill} ondone={() => backfills.touch()} />

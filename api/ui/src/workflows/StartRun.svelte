@@ -38,8 +38,18 @@
     } catch {
       // The text is not complete.
     }
-    const given = Object.keys(params).length ? `--params '${JSON.stringify(params).replaceAll("'", String.raw`'\''`)}'` : '';
-    command = ['windrow workflow run', name, old && `--copy ${brief(old.id)}`, logical && `--date ${new Date(logical).toISOString()}`, given].filter(Boolean).join(' ');
+    const given = Object.keys(params).length
+      ? `--params '${JSON.stringify(params).replaceAll("'", String.raw`'\''`)}'`
+      : '';
+    command = [
+      'windrow workflow run',
+      name,
+      old && `--copy ${brief(old.id)}`,
+      logical && `--date ${new Date(logical).toISOString()}`,
+      given,
+    ]
+      .filter(Boolean)
+      .join(' ');
   }
 
   async function start(event) {
@@ -48,7 +58,12 @@
     fault = '';
     try {
       const date = logical ? new Date(logical) : old ? undefined : new Date(); // as in Airflow 3, whose runs have none otherwise
-      const body = { params: form?.value(), note: note || undefined, logical_date: date?.toISOString(), rerun_of: old?.id };
+      const body = {
+        params: form?.value(),
+        note: note || undefined,
+        logical_date: date?.toISOString(),
+        rerun_of: old?.id,
+      };
       const { id } = await client.post(`workflows/${encodeURIComponent(name)}/runs`, body);
       toasts.show(`Started ${name}`);
       name = '';
@@ -60,12 +75,21 @@
   }
 </script>
 
-<Dialog open={Boolean(name)} title={old ? `Run ${name} again` : `Run ${name}`} text={old ? 'This starts a new run with the newest version of the workflow.' : undefined} onclose={() => (name = '')}>
+<Dialog
+  open={Boolean(name)}
+  title={old ? `Run ${name} again` : `Run ${name}`}
+  text={old ? 'This starts a new run with the newest version of the workflow.' : undefined}
+  onclose={() => (name = '')}
+>
   <form class="dialog-form" onsubmit={start} oninput={describe} onchange={describe}>
-    {#if schema?.properties}<Form bind:this={form} {schema} initial={old?.params} />{:else if schema}<p class="soft">This workflow has no parameters.</p>{:else if !fault}<Skeleton rows={3} />{/if}
+    {#if schema?.properties}<Form bind:this={form} {schema} initial={old?.params} />{:else if schema}<p class="soft">
+        This workflow has no parameters.
+      </p>{:else if !fault}<Skeleton rows={3} />{/if}
     <details>
       <summary>Logical date and note</summary>
-      <label class="captioned">Logical date, in your browser's time zone<input type="datetime-local" step="1" bind:value={logical} /></label>
+      <label class="captioned">
+        Logical date, in your browser's time zone<input type="datetime-local" step="1" bind:value={logical} />
+      </label>
       <label class="captioned">Note<textarea rows="2" maxlength="4000" bind:value={note}></textarea></label>
     </details>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}

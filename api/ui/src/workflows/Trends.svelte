@@ -61,27 +61,53 @@
 {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
 {#if rows?.length}
   <table class="cards">
-    <thead><tr><th>Step</th><th>Last attempt on {many(read.length, 'recent date')}</th><th class="n">Usually</th><th class="n">Last of these dates</th><th class="n">Change</th></tr></thead>
+    <thead>
+      <tr>
+        <th>Step</th><th>Last attempt on {many(read.length, 'recent date')}</th><th class="n">Usually</th><th class="n">
+          Last of these dates
+        </th><th class="n">Change</th>
+      </tr>
+    </thead>
     <tbody>
       {#each rows.slice(0, ROWS) as r (r.node)}
         <tr>
-          <td class="name"><a class="quiet" href={route.href('runs', r.points.at(-1).id, { node: r.node })}>{r.node}</a></td>
+          <td class="name">
+            <a class="quiet" href={route.href('runs', r.points.at(-1).id, { node: r.node })}>{r.node}</a>
+          </td>
           <td data-label="Recent dates">
             <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-            <span class="bars" role="img" aria-label="{r.node}: usually {span(r.usual) || 'no success'}, at most {span(longest(r))}" style:--runs={read.length} onclick={(e) => open(e, r)}>
-              {#each r.points as p (p.id)}<span class="t-{tone(p.state)}" data-run={p.id} title="{runs.zone.date(p.at)}: {span(p.ms)}" style:grid-column={of.get(p.id) + 1}><i style:height="{height(p.ms, r.usual)}%"></i></span>{/each}
+            <span
+              class="bars"
+              role="img"
+              aria-label="{r.node}: usually {span(r.usual) || 'no success'}, at most {span(longest(r))}"
+              style:--runs={read.length}
+              onclick={(e) => open(e, r)}
+            >
+              {#each r.points as p (p.id)}<span
+                  class="t-{tone(p.state)}"
+                  data-run={p.id}
+                  title="{runs.zone.date(p.at)}: {span(p.ms)}"
+                  style:grid-column={of.get(p.id) + 1}
+                >
+                  <i style:height="{height(p.ms, r.usual)}%"></i>
+                </span>{/each}
             </span>
           </td>
           <td class="n" data-label="Usually">{span(r.usual) || '–'}</td>
           <td class="n" data-label="Last of these dates">{span(r.last) || '–'}</td>
-          <td class="n soft" class:slow={r.change > NOTABLE} class:fast={r.change < -NOTABLE} data-label="Change">{Math.abs(r.change) < 0.05 ? '–' : `${r.change > 0 ? '+' : '−'}${Math.round(Math.abs(r.change) * 100)} %`}</td>
+          <td class="n soft" class:slow={r.change > NOTABLE} class:fast={r.change < -NOTABLE} data-label="Change">
+            {Math.abs(r.change) < 0.05 ? '–' : `${r.change > 0 ? '+' : '−'}${Math.round(Math.abs(r.change) * 100)} %`}
+          </td>
         </tr>
       {/each}
     </tbody>
   </table>
   {#if rows.length > ROWS}<p class="soft">The slowest {ROWS} of {rows.length} steps are shown.</p>{/if}
 {:else if rows || (!runs.loading && !wanted.length)}
-  <Empty title="No durations to show" text="Trends need a recent date whose newest run has finished, with at most 1,000 steps." />
+  <Empty
+    title="No durations to show"
+    text="Trends need a recent date whose newest run has finished, with at most 1,000 steps."
+  />
 {:else if !fault}
   <Skeleton rows={8} />
 {/if}

@@ -29,12 +29,14 @@
 
   const recent = new Recent();
   $effect(() => {
-    route.namespace, client.token;
+    (route.namespace, client.token);
     return untrack(() => recent.start());
   });
 
   const search = $derived((route.query.name ?? '').toLowerCase());
-  const shown = $derived((list.data ?? []).filter((w) => `${w.name} ${w.description ?? ''}`.toLowerCase().includes(search)));
+  const shown = $derived(
+    (list.data ?? []).filter((w) => `${w.name} ${w.description ?? ''}`.toLowerCase().includes(search)),
+  );
   const tags = $derived([...new Set([tag, ...(list.data ?? []).flatMap((w) => w.tags ?? [])].filter(Boolean))].sort());
   const set = (change) => route.go('workflows', '', change, true);
 
@@ -62,9 +64,24 @@
   {#each modules.data ?? [] as module (module.name)}<ImportErrors {module} />{/each}
   {#if list.data?.length || tag}
     <form role="search" aria-label="Filter workflows" onsubmit={(e) => e.preventDefault()}>
-      <input type="search" aria-label="Find workflows" placeholder="Find workflows" value={route.query.name ?? ''} oninput={(e) => set({ name: e.currentTarget.value })} spellcheck="false" autocomplete="off" />
+      <input
+        type="search"
+        aria-label="Find workflows"
+        placeholder="Find workflows"
+        value={route.query.name ?? ''}
+        oninput={(e) => set({ name: e.currentTarget.value })}
+        spellcheck="false"
+        autocomplete="off"
+      />
       {#each tags as t (t)}
-        <a class="button small" class:on={t === tag} href={route.href('workflows', '', { tag: t === tag ? '' : t })} aria-current={t === tag ? 'true' : undefined}>{t}</a>
+        <a
+          class="button small"
+          class:on={t === tag}
+          href={route.href('workflows', '', { tag: t === tag ? '' : t })}
+          aria-current={t === tag ? 'true' : undefined}
+        >
+          {t}
+        </a>
       {/each}
     </form>
   {/if}
@@ -72,7 +89,11 @@
   {#if shown.length}
     <table class="cards">
       <thead>
-        <tr><th>Workflow</th><th>Recent dates</th><th class="n">Usually</th><th>Next run</th><th>Last failure of these dates</th><th class="menu-cell"><span class="unseen">Actions</span></th></tr>
+        <tr>
+          <th>Workflow</th><th>Recent dates</th><th class="n">Usually</th><th>Next run</th><th>
+            Last failure of these dates
+          </th><th class="menu-cell"><span class="unseen">Actions</span></th>
+        </tr>
       </thead>
       <tbody>
         {#each shown as w (w.name)}
@@ -80,16 +101,50 @@
           {@const failed = trouble(dates)}
           <tr>
             <td class="name">
-              <a class="quiet" href={route.href('workflows', w.name)}>{w.name}</a>{#if w.paused}<span class="tag t-retry">Paused</span>{/if}{#if w.running}<a class="tag t-running" href={route.href('runs', '', { workflow: w.name, run: 'running' })}>{w.running} running</a>{/if}{#if w.queued}<a class="tag" href={route.href('runs', '', { workflow: w.name, run: 'queued' })}>{w.queued} queued</a>{/if}
+              <a class="quiet" href={route.href('workflows', w.name)}>{w.name}</a>{#if w.paused}<span
+                  class="tag t-retry"
+                >
+                  Paused
+                </span>{/if}{#if w.running}<a
+                  class="tag t-running"
+                  href={route.href('runs', '', { workflow: w.name, run: 'running' })}
+                >
+                  {w.running} running
+                </a>{/if}{#if w.queued}<a
+                  class="tag"
+                  href={route.href('runs', '', { workflow: w.name, run: 'queued' })}
+                >
+                  {w.queued} queued
+                </a>{/if}
               {#if w.description}<p class="soft small cut">{w.description}</p>{/if}
             </td>
-            <td class="dates" data-label="Recent dates">{#if dates}<RunBars {dates} name={w.name} />{/if}</td>
+            <td class="dates" data-label="Recent dates">
+              {#if dates}<RunBars {dates} name={w.name} />{/if}
+            </td>
             <td class="n soft" data-label="Usually">{span(usual((dates ?? []).map((d) => d.run))) || '–'}</td>
-            <td class="soft" data-label="Next run">{#if w.next_fires?.length && !w.paused}<Time at={w.next_fires[0]} />{:else}–{/if}</td>
-            <td class="reason" data-label="Last failure of these dates">{#if failed}<a class="cut" class:recovered={recovered(dates)} href={route.href('runs', failed.id)} title={reason(failed)}>{reason(failed)}</a>{:else}<span class="soft">–</span>{/if}</td>
+            <td class="soft" data-label="Next run">
+              {#if w.next_fires?.length && !w.paused}<Time at={w.next_fires[0]} />{:else}–{/if}
+            </td>
+            <td class="reason" data-label="Last failure of these dates">
+              {#if failed}<a
+                  class="cut"
+                  class:recovered={recovered(dates)}
+                  href={route.href('runs', failed.id)}
+                  title={reason(failed)}
+                >
+                  {reason(failed)}
+                </a>{:else}<span class="soft">–</span>{/if}
+            </td>
             <td class="menu-cell">
               <span class="row">
-                <button class="plain icon small" aria-label="Run {w.name}" title="Run" onclick={() => start.ask(w.name)}><Play /></button>
+                <button
+                  class="plain icon small"
+                  aria-label="Run {w.name}"
+                  title="Run"
+                  onclick={() => start.ask(w.name)}
+                >
+                  <Play />
+                </button>
                 <Menu label="Actions of {w.name}" items={workflowActions(w, list.refresh)} />
               </span>
             </td>
@@ -98,9 +153,15 @@
       </tbody>
     </table>
   {:else if list.data && (tag || search)}
-    <Empty icon={Flow} title="No workflows match" text="No workflow has this tag or name."><button onclick={() => set({ tag: '', name: '' })}>Clear filters</button></Empty>
+    <Empty icon={Flow} title="No workflows match" text="No workflow has this tag or name.">
+      <button onclick={() => set({ tag: '', name: '' })}>Clear filters</button>
+    </Empty>
   {:else if list.data}
-    <Empty icon={Flow} title="No workflows yet" text="A workflow runs tasks in order, on a schedule or when you start it.">
+    <Empty
+      icon={Flow}
+      title="No workflows yet"
+      text="A workflow runs tasks in order, on a schedule or when you start it."
+    >
       <button class="main" onclick={() => edit.ask()}><Plus />New workflow</button>
       <a class="button" href={route.href('code')}>Upload a module with workflows</a>
     </Empty>

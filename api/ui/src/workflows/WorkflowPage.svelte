@@ -31,7 +31,8 @@
   const workflow = new Live(
     async (signal) => {
       const got = await client.exact(`workflows/${encodeURIComponent(name)}`, {}, signal);
-      if (known?.version === got.version) Object.assign(got, { definition: known.definition, upstream: known.upstream });
+      if (known?.version === got.version)
+        Object.assign(got, { definition: known.definition, upstream: known.upstream });
       return (known = got);
     },
     { wakes: (s) => s.runs?.length },
@@ -48,14 +49,30 @@
   const definition = $derived(w?.definition);
   const upstream = $derived(w?.upstream);
   const plan = $derived(definition && planOf({ definition, upstream }));
-  const VIEWS = $derived({ runs: 'Runs', graph: 'Graph', trends: 'Trends', ...(w?.module && { source: 'Source' }), definition: 'Definition', schedule: 'Schedule' });
+  const VIEWS = $derived({
+    runs: 'Runs',
+    graph: 'Graph',
+    trends: 'Trends',
+    ...(w?.module && { source: 'Source' }),
+    definition: 'Definition',
+    schedule: 'Schedule',
+  });
   const shown = $derived(route.query.view in VIEWS ? route.query.view : 'runs');
-  const views = $derived(Object.entries(VIEWS).map(([v, text]) => ({ name: v, text, href: route.href('workflows', name, { view: v === 'runs' ? '' : v }) })));
+  const views = $derived(
+    Object.entries(VIEWS).map(([v, text]) => ({
+      name: v,
+      text,
+      href: route.href('workflows', name, { view: v === 'runs' ? '' : v }),
+    })),
+  );
   const median = $derived(usual(runs.dates.map((d) => d.run)));
   const last = $derived(lastEnded(runs.items));
   const newest = $derived(runs.items[0]);
   $effect(() => plan && runs.detail(plan, shown === 'runs'));
-  const stateOf = (run) => (run.state === 'success' && [...(runs.courses.get(run.id)?.values() ?? [])].includes('rejected') ? 'rejected' : run.state);
+  const stateOf = (run) =>
+    run.state === 'success' && [...(runs.courses.get(run.id)?.values() ?? [])].includes('rejected')
+      ? 'rejected'
+      : run.state;
   const among = $derived(runs.more ? ` of the newest ${runs.items.length}` : '');
   const failed = $derived(runs.dates.filter((d) => d.run.state === 'failed').length);
   const schedule = $derived(definition?.schedule && when(definition.schedule));
@@ -67,24 +84,44 @@
       {#if w}
         {#if schedule}<button onclick={() => backfill.ask(name)}>Backfill</button>{/if}
         <button class="main" onclick={() => start.ask(name)}><Play />Run</button>
-        <Menu label="Actions of the workflow" items={workflowActions(w, workflow.refresh, () => route.go('workflows'))} />
+        <Menu
+          label="Actions of the workflow"
+          items={workflowActions(w, workflow.refresh, () => route.go('workflows'))}
+        />
       {/if}
     {/snippet}
     {#snippet tabs()}
       {#if w}
         <p class="facts">
           {#if w.paused}<span><span class="tag t-retry">Paused</span></span>{/if}
-          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}><State state={stateOf(last)} text="Last finished run{among}: {label(stateOf(last))} {times.ago(last.finished_at)}" /></a>{/if}
+          {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}>
+              <State
+                state={stateOf(last)}
+                text="Last finished run{among}: {label(stateOf(last))} {times.ago(last.finished_at)}"
+              />
+            </a>{/if}
           {#if newest && newest !== last}
-            <a class="quiet" href={route.href('runs', newest.id)}><State state={stateOf(newest)} text="Last created run: {label(stateOf(newest))}" /></a>
+            <a class="quiet" href={route.href('runs', newest.id)}>
+              <State state={stateOf(newest)} text="Last created run: {label(stateOf(newest))}" />
+            </a>
           {/if}
           {#if failed}<span>{failed} of {many(runs.dates.length, runs.more ? 'recent date' : 'date')} failed</span>{/if}
-          {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>{schedule}</a>{:else}<span>No schedule</span>{/if}
-          {#if w.next_fires?.length && !w.paused}<span title={w.next_fires.map(times.exact).join('\n')}>next {times.ago(w.next_fires[0])}</span>{/if}
-          {#if median}<span title="Median of the recent runs that succeeded and were not retried">usually {span(median)}</span>{/if}
+          {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>
+              {schedule}
+            </a>{:else}<span>No schedule</span>{/if}
+          {#if w.next_fires?.length && !w.paused}<span title={w.next_fires.map(times.exact).join('\n')}>
+              next {times.ago(w.next_fires[0])}
+            </span>{/if}
+          {#if median}<span title="Median of the recent runs that succeeded and were not retried">
+              usually {span(median)}
+            </span>{/if}
           <a class="quiet" href={route.href('workflows', name, { view: 'graph' })}>{many(w.task_count, 'step')}</a>
-          {#if w.running}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'running' })}>{w.running} running</a>{/if}
-          {#if w.queued}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'queued' })}>{w.queued} queued</a>{/if}
+          {#if w.running}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'running' })}>
+              {w.running} running
+            </a>{/if}
+          {#if w.queued}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'queued' })}>
+              {w.queued} queued
+            </a>{/if}
           {#if w.module}<span>from module <a href={route.href('code', w.module)}>{w.module}</a></span>{/if}
         </p>
       {/if}

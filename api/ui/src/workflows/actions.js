@@ -17,7 +17,9 @@ async function steer(w, action, done) {
   };
   try {
     await post(action);
-    toasts.show(action === 'pause' ? `Paused ${w.name}. Running runs continue.` : `Resumed ${w.name}`, { undo: () => post(action === 'pause' ? 'resume' : 'pause') });
+    toasts.show(action === 'pause' ? `Paused ${w.name}. Running runs continue.` : `Resumed ${w.name}`, {
+      undo: () => post(action === 'pause' ? 'resume' : 'pause'),
+    });
   } catch (fault) {
     toasts.fail(fault);
   }
@@ -40,7 +42,9 @@ function remove(w, done) {
 
 /** workflowActions returns the menu of a workflow. done is called after a change, gone after its end. */
 export const workflowActions = (w, done, gone = done) => [
-  w.paused ? { text: 'Resume', icon: Play, run: () => steer(w, 'resume', done) } : { text: 'Pause', icon: Pause, run: () => steer(w, 'pause', done) },
+  w.paused
+    ? { text: 'Resume', icon: Play, run: () => steer(w, 'resume', done) }
+    : { text: 'Pause', icon: Pause, run: () => steer(w, 'pause', done) },
   { text: 'All runs', icon: Runs, href: route.href('runs', '', { workflow: w.name }) },
   { text: 'Schedule and backfills', icon: Calendar, href: route.href('workflows', w.name, { view: 'schedule' }) },
   { text: 'Delete', icon: Trash, danger: true, run: () => remove(w, gone) },

@@ -9,7 +9,8 @@ const QUICK = 2000;
 
 // The Content-Security-Policy allows this policy to create workers. It only
 // returns the address of the script above.
-const trusted = globalThis.trustedTypes?.createPolicy('windrow-worker', { createScriptURL: () => url }).createScriptURL('') ?? url;
+const trusted =
+  globalThis.trustedTypes?.createPolicy('windrow-worker', { createScriptURL: () => url }).createScriptURL('') ?? url;
 
 let worker;
 let last = 0;

@@ -19,7 +19,20 @@ export function boxesOf(plan, folded) {
     if (all.has(id)) continue;
     const inside = group ? group.slice(0, Math.max(group.lastIndexOf('.'), 0)) : n.group;
     const label = short(group ? group.slice(group.lastIndexOf('.') + 1) : n.name);
-    all.set(id, { id, name: group ? undefined : n.name, group, names: group && plan.groups.get(group), label, kind: n.kind, rank: n.rank, inside, x: 0, y: 0, width: Math.max(132, 40 + 7.8 * label.length), height: HEIGHT });
+    all.set(id, {
+      id,
+      name: group ? undefined : n.name,
+      group,
+      names: group && plan.groups.get(group),
+      label,
+      kind: n.kind,
+      rank: n.rank,
+      inside,
+      x: 0,
+      y: 0,
+      width: Math.max(132, 40 + 7.8 * label.length),
+      height: HEIGHT,
+    });
   }
   return { all, links: linksOf(plan, place) };
 }

@@ -2,7 +2,23 @@ import { client } from '../base/client.svelte.js';
 import { shownState } from '../base/states.js';
 
 // The state of several nodes is the first of these states that one of them has.
-const WORST = ['failure', 'upstream_failed', 'revoked', 'retry', 'started', 'received', 'asks', 'deferred', 'pending', 'rejected', 'success', 'approved', 'answered', 'skipped', 'removed'];
+const WORST = [
+  'failure',
+  'upstream_failed',
+  'revoked',
+  'retry',
+  'started',
+  'received',
+  'asks',
+  'deferred',
+  'pending',
+  'rejected',
+  'success',
+  'approved',
+  'answered',
+  'skipped',
+  'removed',
+];
 
 /** courseOf returns the state of each node in a workflow run by name. approvals names the nodes whose answers matter. */
 export async function courseOf(id, approvals, signal) {
@@ -10,7 +26,10 @@ export async function courseOf(id, approvals, signal) {
   const nodes = new Map();
   for (const [state, names] of Object.entries(got.nodes)) for (const name of names) nodes.set(name, state);
   for (const name of approvals.filter((n) => ['success', 'skipped', 'deferred'].includes(nodes.get(n)))) {
-    nodes.set(name, shownState(await client.get(`runs/${encodeURIComponent(id)}/tasks/${encodeURIComponent(name)}`, {}, signal)));
+    nodes.set(
+      name,
+      shownState(await client.get(`runs/${encodeURIComponent(id)}/tasks/${encodeURIComponent(name)}`, {}, signal)),
+    );
   }
   return nodes;
 }

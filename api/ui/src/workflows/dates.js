@@ -6,12 +6,15 @@ import { runEnded } from '../base/states.js';
 export const dateOf = (run) => Date.parse(run.logical_date ?? run.created_at);
 
 /** took returns the duration of a run in milliseconds. A retry can replace its start, so then its creation counts. */
-export const took = (run, now = Date.now()) => (run.finished_at ? Date.parse(run.finished_at) : now) - Date.parse((!run.cleared && run.started_at) || run.created_at);
+export const took = (run, now = Date.now()) =>
+  (run.finished_at ? Date.parse(run.finished_at) : now) -
+  Date.parse((!run.cleared && run.started_at) || run.created_at);
 
 const endOf = (run) => Date.parse(run.finished_at);
 
 /** lastEnded returns the run that finished last, whatever its date is. */
-export const lastEnded = (runs) => runs.filter((r) => runEnded(r.state)).sort((a, b) => endOf(b) - endOf(a) || dateOf(b) - dateOf(a))[0];
+export const lastEnded = (runs) =>
+  runs.filter((r) => runEnded(r.state)).sort((a, b) => endOf(b) - endOf(a) || dateOf(b) - dateOf(a))[0];
 
 /**
  * byDate returns the newest run for each logical date, oldest date first, as

@@ -21,7 +21,10 @@ const TURN = 35;
 /** bend returns the line from the right side of one box to the left side of another. */
 export function bend(a, b) {
   const [x1, y1, x2, y2] = [a.x + a.width, a.y + a.height / 2, b.x, b.y + b.height / 2].map(Math.round);
-  return { path: `M${x1} ${y1}C${x1 + TURN} ${y1} ${x2 - TURN} ${y2} ${x2} ${y2}`, head: `M${x2} ${y2}l${-LONG} ${WIDE}v${-2 * WIDE}z` };
+  return {
+    path: `M${x1} ${y1}C${x1 + TURN} ${y1} ${x2 - TURN} ${y2} ${x2} ${y2}`,
+    head: `M${x2} ${y2}l${-LONG} ${WIDE}v${-2 * WIDE}z`,
+  };
 }
 
 /** shapesOf returns {kind, lines, heads} for each kind of edges, in the given order. */

@@ -77,5 +77,11 @@ function measured(boxes, layers, links, y) {
     height = Math.max(height, boxes[l.at(-1)].y + boxes[l.at(-1)].height);
     x += width + GAP;
   }
-  return { width: Math.ceil(x - GAP + MARGIN), height: height + MARGIN, boxes, edges: links.map(([from, to]) => ({ from, to })), frames: [] };
+  return {
+    width: Math.ceil(x - GAP + MARGIN),
+    height: height + MARGIN,
+    boxes,
+    edges: links.map(([from, to]) => ({ from, to })),
+    frames: [],
+  };
 }

@@ -32,7 +32,11 @@ export function arrange(all, links) {
     height: Math.ceil(height),
     boxes: [...all.values()].map((b) => ({ ...b, ...at(b.id) })),
     edges: g.edges().map((e) => ({ from: e.v, to: e.w, ...curve(at(e.v), at(e.w), g.edge(e).points) })),
-    frames: g.nodes().filter((id) => id[0] === '#').sort().map((id) => ({ id, group: id.slice(1), ...at(id) })), // outer groups first
+    frames: g
+      .nodes()
+      .filter((id) => id[0] === '#')
+      .sort()
+      .map((id) => ({ id, group: id.slice(1), ...at(id) })), // outer groups first
   };
 }
 
@@ -40,7 +44,11 @@ export function arrange(all, links) {
 // left side of the other. Every second point is the place of the line in a layer
 // that it crosses.
 function curve(a, b, points) {
-  const stops = [{ x: a.x + a.width, y: a.y + a.height / 2 }, ...points.slice(1, -1).filter((_, i) => i % 2), { x: b.x, y: b.y + b.height / 2 }];
+  const stops = [
+    { x: a.x + a.width, y: a.y + a.height / 2 },
+    ...points.slice(1, -1).filter((_, i) => i % 2),
+    { x: b.x, y: b.y + b.height / 2 },
+  ];
   let path = `M${stops[0].x} ${stops[0].y}`;
   for (let i = 1; i < stops.length; i++) {
     const [p, q] = [stops[i - 1], stops[i]];

@@ -3,4 +3,5 @@
 import { layered } from './layers.js';
 import { arrange } from './layout.js';
 
-onmessage = ({ data: { number, all, links, large } }) => postMessage({ number, drawn: large ? layered(all, links) : arrange(all, links) });
+onmessage = ({ data: { number, all, links, large } }) =>
+  postMessage({ number, drawn: large ? layered(all, links) : arrange(all, links) });

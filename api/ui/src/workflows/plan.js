@@ -1,7 +1,17 @@
 // The graph of a workflow: its nodes, their groups, and the edges from the
 // server.
 
-export const KINDS_OF_NODES = ['map', 'branch', 'short_circuit', 'sensor', 'wait', 'approve', 'signal', 'workflow', 'loop'];
+export const KINDS_OF_NODES = [
+  'map',
+  'branch',
+  'short_circuit',
+  'sensor',
+  'wait',
+  'approve',
+  'signal',
+  'workflow',
+  'loop',
+];
 
 /** around returns the path of a group and of the groups around it, innermost first. */
 export function around(path = '') {
@@ -22,7 +32,16 @@ export function planOf({ definition, upstream = {} }) {
   for (const path of Object.keys(definition.groups ?? {})) for (const p of around(path)) groups.set(p, []);
   for (const [name, n] of Object.entries(definition.tasks ?? {})) {
     const kind = KINDS_OF_NODES.find((k) => k in n) ?? 'task';
-    nodes.set(name, { name, kind, task: n.task, about: n.description, group: n.group ?? '', after: new Set(), before: new Set(), rank: 0 });
+    nodes.set(name, {
+      name,
+      kind,
+      task: n.task,
+      about: n.description,
+      group: n.group ?? '',
+      after: new Set(),
+      before: new Set(),
+      rank: 0,
+    });
     for (const p of around(n.group)) groups.set(p, [...(groups.get(p) ?? []), name]);
   }
   for (const [name, ups] of Object.entries(upstream)) {

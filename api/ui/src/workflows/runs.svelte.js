@@ -86,7 +86,11 @@ export class Runs {
       const items = [];
       let cursor;
       for (let i = 0; i < TRIES && items.length < this.#want && (cursor || !i); i++) {
-        const page = await client.get('runs', { workflow: this.workflow, limit: Math.min(this.#want - items.length, 1000), cursor }, signal);
+        const page = await client.get(
+          'runs',
+          { workflow: this.workflow, limit: Math.min(this.#want - items.length, 1000), cursor },
+          signal,
+        );
         items.push(...page.items);
         cursor = page.next_cursor;
       }
@@ -99,7 +103,9 @@ export class Runs {
       this.more = Boolean(cursor);
       this.fault = '';
       this.loading = false;
-      const wanted = new Set([...(this.#all ? this.dates.map((d) => d.run) : []), lastEnded(items), items[0]].filter(Boolean));
+      const wanted = new Set(
+        [...(this.#all ? this.dates.map((d) => d.run) : []), lastEnded(items), items[0]].filter(Boolean),
+      );
       if (this.#approvals) await this.#nodes([...wanted], signal);
     } catch (f) {
       if (!signal.aborted) this.fault = f.message;

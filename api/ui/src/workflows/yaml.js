@@ -15,10 +15,13 @@ function flow(v) {
   if (v === null || typeof v !== 'object') return String(v);
   if (JSON.isRawJSON?.(v)) return v.rawJSON;
   if (Array.isArray(v)) return `[${v.map(flow).join(', ')}]`;
-  return `{${Object.entries(v).map(([k, m]) => `${key(k)}: ${flow(m)}`).join(', ')}}`;
+  return `{${Object.entries(v)
+    .map(([k, m]) => `${key(k)}: ${flow(m)}`)
+    .join(', ')}}`;
 }
 
-const depth = (v) => (v !== null && typeof v === 'object' && !JSON.isRawJSON?.(v) ? 1 + Math.max(0, ...Object.values(v).map(depth)) : 0);
+const depth = (v) =>
+  v !== null && typeof v === 'object' && !JSON.isRawJSON?.(v) ? 1 + Math.max(0, ...Object.values(v).map(depth)) : 0;
 
 /** yamlOf returns the text of a value. Small objects and lists are on one line. */
 export function yamlOf(value, indent = '') {
@@ -29,7 +32,9 @@ export function yamlOf(value, indent = '') {
     const written = yamlOf(m, inner);
     return written.startsWith('\n') ? written : ` ${written}`;
   };
-  const lines = Array.isArray(value) ? value.map((m) => `${indent}-${part(m)}`) : Object.entries(value).map(([k, m]) => `${indent}${key(k)}:${part(m)}`);
+  const lines = Array.isArray(value)
+    ? value.map((m) => `${indent}-${part(m)}`)
+    : Object.entries(value).map(([k, m]) => `${indent}${key(k)}:${part(m)}`);
   return (indent ? '\n' : '') + lines.join('\n');
 }
 
