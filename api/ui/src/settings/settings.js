@@ -19,7 +19,7 @@ const urlOf = (path, name) => `${path}/${encodeURIComponent(name)}`;
  * put saves a setting. old is the setting that the form was filled from, if it is not new.
  * before is the body that restores old; without it, an update cannot be undone.
  */
-export async function put({ path, name, body, old, before, done }) {
+export async function put({ path, name, body, old, before = undefined, done }) {
   const url = urlOf(path, name);
   // The list is also refreshed after a conflict, so that the next edit starts from the current version.
   const saved = await client.put(url, body, old ? old.version : ABSENT).finally(() => void done());
