@@ -296,7 +296,8 @@ func TestWorkflowSchedule(t *testing.T) {
 	var s wire.Schedule
 	b.do("GET", "/v1/schedules/etl", "").ok(200, &s)
 	v, _ := b.node.Server().Schedule(workflow.ScheduleName{Namespace: b.ns, Name: "etl"})
-	if plan, err := codec.Decode[command.NewRun](v.RunTemplate); err != nil || plan.Workflow != "etl" || !strings.Contains(string(plan.Meta), `"type":"scheduled"`) {
+	plan, err := codec.Decode[command.NewRun](v.RunTemplate)
+	if err != nil || plan.Workflow != "etl" || !strings.Contains(string(plan.Meta), `"type":"scheduled"`) {
 		t.Errorf("%+v %v", plan, err)
 	}
 	b.do("POST", "/v1/workflows/etl/pause", "").ok(200, nil)

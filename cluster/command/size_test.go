@@ -1,12 +1,15 @@
 package command
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // TestSize_isAnUpperBound compares Size with the encoded size, for outcomes in
@@ -43,4 +46,13 @@ func TestSize_isAnUpperBound(t *testing.T) {
 			rt.Fatalf("a result of %d bytes says %d", n, r.Size())
 		}
 	})
+}
+
+// A node cannot be divided, so the join of the largest group must fit into one part.
+func TestGraphPart_holdsTheLargestJoin(t *testing.T) {
+	join := workflow.Node{Kind: workflow.Join, From: workflow.NoNode, Ups: slices.Repeat([]uint32{workflow.MaxNodes}, wire.MaxCanvas)}
+	part := GraphPart{Nodes: []GraphNode{{Node: join}}}
+	if size := part.MaxSize(); size > queue.MaxGraphPart {
+		t.Errorf("the part has %d bytes, but the limit is %d", size, queue.MaxGraphPart)
+	}
 }

@@ -56,7 +56,8 @@ func TestGrow(t *testing.T) {
 		w := startWorker(t, "w", 1, c, newSandboxes(2))
 		c.ready(1)
 		want := func(slots uint32) {
-			if _, err := c.Propose(t.Context(), &command.PutDocument{Kind: command.KindWorker, Name: "w", Attributes: command.Attributes{Concurrency: slots}}); err != nil {
+			limit := &command.PutDocument{Kind: command.KindWorker, Name: "w", Attributes: command.Attributes{Concurrency: slots}}
+			if _, err := c.Propose(t.Context(), limit); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -53,9 +53,10 @@ func (in *intake) submit(c *command.Submit) command.Result {
 	if refused != nil {
 		return *refused
 	}
+	encoded := encodeSpecs(c.Calls.Specs)
 	for i := range c.Calls.List {
 		call := &c.Calls.List[i]
-		t := in.newTask(call, in.queues.internSpec(&c.Calls.Specs[call.Spec], docs[call.Spec]))
+		t := in.newTask(call, in.queues.specOf(encoded[call.Spec], &c.Calls.Specs[call.Spec], docs[call.Spec]))
 		in.throttleAndDebounce(t, call)
 		in.tasks.start(t)
 	}

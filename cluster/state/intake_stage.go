@@ -88,9 +88,10 @@ func (in *intake) stageCalls(g *stage, c *command.Stage) *command.Result {
 	if refused != nil {
 		return refused
 	}
+	encoded := encodeSpecs(c.Calls.Specs)
 	for i := range c.Calls.List {
 		call := &c.Calls.List[i]
-		t := in.newTask(call, in.queues.internSpec(&c.Calls.Specs[call.Spec], docs[call.Spec]))
+		t := in.newTask(call, in.queues.specOf(encoded[call.Spec], &c.Calls.Specs[call.Spec], docs[call.Spec]))
 		t.list.move(t, func() { t.flags |= flagStaged })
 		t.ensureExtra().stage = g
 		g.tasks = append(g.tasks, t)

@@ -210,6 +210,15 @@ func (qs *queues) internSpec(s *queue.Spec, doc *command.Document) *spec {
 	return qs.specOf(string(codec.Encode(s)), s, doc)
 }
 
+// encodeSpecs encodes the specs of a command for specOf, once for all its calls.
+func encodeSpecs(specs []queue.Spec) []string {
+	encoded := make([]string, len(specs))
+	for i := range specs {
+		encoded[i] = string(codec.Encode(&specs[i]))
+	}
+	return encoded
+}
+
 // specOf works like internSpec for a spec whose encoding is known.
 func (qs *queues) specOf(enc string, s *queue.Spec, doc *command.Document) *spec {
 	if known := qs.taskTable.specs[enc]; known != nil {

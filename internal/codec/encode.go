@@ -1,8 +1,8 @@
 package codec
 
 import (
-	"bytes"
 	"encoding/binary"
+	"math/bits"
 	"reflect"
 	"slices"
 )
@@ -36,7 +36,7 @@ func (f *format) appendUnlessZero(b []byte, v reflect.Value) []byte {
 	case kindBytes:
 		return appendText(b, v.Bytes())
 	case kindByteArray:
-		return appendText(b, bytes.TrimRight(v.Bytes(), "\x00"))
+		return appendText(b, trimZeros(v.Bytes()))
 	case kindSlice:
 		return f.appendItems(b, v, v.Len())
 	case kindArray:
@@ -51,6 +51,17 @@ func (f *format) appendUnlessZero(b []byte, v reflect.Value) []byte {
 		}
 	case kindStruct:
 		return f.appendStruct(b, v)
+	}
+	return b
+}
+
+// trimZeros is a faster bytes.TrimRight, because records have many ids that are zero.
+func trimZeros(b []byte) []byte {
+	for len(b) >= 8 && binary.LittleEndian.Uint64(b[len(b)-8:]) == 0 {
+		b = b[:len(b)-8]
+	}
+	for len(b) > 0 && b[len(b)-1] == 0 {
+		b = b[:len(b)-1]
 	}
 	return b
 }
@@ -81,11 +92,27 @@ func (f *format) appendStruct(b []byte, v reflect.Value) []byte {
 	var present uint64
 	for i := range f.fields {
 		x := &f.fields[i]
-		if x.unless >= 0 && x.suppressedIn(v) {
+		value := v.Field(x.index)
+		// Most fields are zero. Skipping the simple ones here saves a call for each.
+		var zero bool
+		switch x.kind {
+		case kindUint:
+			zero = value.Uint() == 0
+		case kindInt:
+			zero = value.Int() == 0
+		case kindBool:
+			zero = !value.Bool()
+		case kindString:
+			zero = value.String() == ""
+		case kindBytes, kindSlice, kindPointer:
+			zero = value.IsNil()
+		default:
+		}
+		if zero || x.unless >= 0 && x.suppressedIn(v) {
 			continue
 		}
 		before := len(b)
-		b = x.appendUnlessZero(b, v.Field(x.index))
+		b = x.appendUnlessZero(b, value)
 		if len(b) > before {
 			present |= 1 << i
 		}
@@ -93,8 +120,11 @@ func (f *format) appendStruct(b []byte, v reflect.Value) []byte {
 	if present == 0 {
 		return b[:start]
 	}
-	var head [binary.MaxVarintLen64]byte
-	n := binary.PutUvarint(head[:], present)
-	b[start] = head[0]
-	return slices.Insert(b, start+1, head[1:n]...)
+	size := (bits.Len64(present) + 6) / 7
+	if size > 1 {
+		b = slices.Grow(b, size)[:len(b)+size-1]
+		copy(b[start+size:], b[start+1:])
+	}
+	binary.PutUvarint(b[start:], present)
+	return b
 }
