@@ -453,6 +453,20 @@ VARIANTS ?= plain hooks settings old django cache
 celery-diff: ## compare Windrow with a real worker of Celery; VARIANTS selects some, CELERY another version
 	@WINDROW_CELERY_DIFF="$(VARIANTS)" WINDROW_CELERY=$(CELERY) go test -count=1 -timeout 30m -v -run TestCelery_answersAsARealWorker ./test/e2e/python
 
+MEASURE = -count 1 -v -timeout 6h -args -bin "$(CURDIR)/bin/windrowd" $(BENCHFLAGS)
+
+.PHONY: bench-endtoend
+bench-endtoend: programs ## measure latency and throughput; BENCHFLAGS='-only idle,drain' selects
+	@go test ./test/bench/endtoend $(MEASURE)
+
+.PHONY: bench-modules
+bench-modules: programs ## measure the memory for 1,000 Python modules
+	@go test ./test/bench/modules $(MEASURE)
+
+.PHONY: bench-search
+bench-search: programs ## measure a search in a million tasks
+	@go test ./test/bench/search $(MEASURE)
+
 .PHONY: bench-compare
 bench-compare: programs ## compare the performance with BASE=COMMIT
 	@./tools/bench-compare.sh "$(BASE)" $(COMPAREFLAGS)

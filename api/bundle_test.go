@@ -6,7 +6,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // The workflows and schedules of a module are created, changed and deleted with
@@ -18,7 +18,7 @@ func TestBundle(t *testing.T) {
 		if schedule != "" {
 			schedule = `{"name":"often",` + schedule[1:]
 		}
-		module := nodetest.Module(`"tasks":[{"name":"main","description":"` + version + `"}],"workflows":[` + flow + `],"schedules":[` + schedule + `]`)
+		module := inprocess.Module(`"tasks":[{"name":"main","description":"` + version + `"}],"workflows":[` + flow + `],"schedules":[` + schedule + `]`)
 		return b.do("PUT", "/v1/modules/shop", string(module), wasmType)
 	}
 	const flow = `{"name":"nightly","schedule":"@yearly","tasks":{"a":{"task":".main"},"b":{"map":{"over":[1],"do":{"task":".main"}}}}}`

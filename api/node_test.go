@@ -19,25 +19,25 @@ import (
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 var (
 	// shared is the node of most tests.
-	shared = nodetest.Shared{New: newNode}
+	shared = inprocess.Shared{New: newNode}
 	// crowded is for tests with very many tasks, which would slow down the lists of all others.
-	crowded = nodetest.Shared{New: newNode}
+	crowded = inprocess.Shared{New: newNode}
 	// busy is for tests whose commands use up the budget of a log entry. The effects of other
 	// commands in that entry come later.
-	busy = nodetest.Shared{New: newNode}
+	busy = inprocess.Shared{New: newNode}
 )
 
-func TestMain(m *testing.M) { nodetest.Main(m, &shared, &crowded, &busy) }
+func TestMain(m *testing.M) { inprocess.Main(m, &shared, &crowded, &busy) }
 
 // newNode returns a node whose worker serves only the queue live. Tasks in other queues wait until
 // a test finishes them.
-func newNode(t testing.TB) *nodetest.Node {
-	return nodetest.New(t, "--queues", "live", "--concurrency", "16", "--egress-allow", "127.0.0.1").UseScript(runLive)
+func newNode(t testing.TB) *inprocess.Node {
+	return inprocess.New(t, "--queues", "live", "--concurrency", "16", "--egress-allow", "127.0.0.1").UseScript(runLive)
 }
 
 // liveLogs has a channel of texts for the task in the queue live of each namespace.
@@ -171,13 +171,13 @@ func proposeTo(propose func(command.Command) error) func(*api.Config) {
 
 // wasm returns a command module. Each text gives another one.
 func wasm(text string) string {
-	return string(nodetest.WithSection(guests.Wasm(guests.Noop), "text", text))
+	return string(inprocess.WithSection(guests.Wasm(guests.Noop), "text", text))
 }
 
 // offer uploads a module with the tasks of its manifest.
 func (b *bench) offer(name, tasks string) {
 	b.t.Helper()
-	if _, _, err := b.node.Client().WithNamespace(b.ns).Modules.Push(b.t.Context(), name, bytes.NewReader(nodetest.Module(`"tasks":`+tasks))); err != nil {
+	if _, _, err := b.node.Client().WithNamespace(b.ns).Modules.Push(b.t.Context(), name, bytes.NewReader(inprocess.Module(`"tasks":`+tasks))); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -215,7 +215,7 @@ func (b *bench) fail(id queue.ID, errType, message string) {
 // stored returns a task as the node has it.
 func (b *bench) stored(id queue.ID) queue.Detail {
 	b.t.Helper()
-	d, ok, err := b.node.Backends().Tasks.Task(b.ns, id)
+	d, ok, err := b.node.Instance().Backends().Tasks.Task(b.ns, id)
 	if err != nil || !ok {
 		b.t.Fatalf("task %s: %v, %v", id, ok, err)
 	}
@@ -226,7 +226,7 @@ func (b *bench) stored(id queue.ID) queue.Detail {
 func (b *bench) tasks() (list []queue.View) {
 	b.t.Helper()
 	for f := (queue.Filter{Namespace: b.ns, Limit: wire.MaxBatch}); ; {
-		page, err := b.node.Backends().Tasks.Tasks(b.t.Context(), f)
+		page, err := b.node.Instance().Backends().Tasks.Tasks(b.t.Context(), f)
 		if err != nil {
 			b.t.Fatal(err)
 		}

@@ -17,14 +17,14 @@ import (
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // bench is a server of the API for a shared node. Its requests use a namespace of their own, which
 // has the module etl.
 type bench struct {
 	t      testing.TB
-	node   *nodetest.Node
+	node   *inprocess.Node
 	ns     string
 	spy    *spy
 	srv    *api.Server
@@ -59,12 +59,12 @@ func limit(l submit.Limits) func(*api.Config) {
 }
 
 // newBench returns a bench whose server does not listen.
-func newBench(t testing.TB, on *nodetest.Shared, change ...func(*api.Config)) *bench {
+func newBench(t testing.TB, on *inprocess.Shared, change ...func(*api.Config)) *bench {
 	t.Helper()
 	b := &bench{t: t, log: &safeBuffer{}, client: &http.Client{Transport: &http.Transport{}}}
 	b.node, b.ns = on.Get(t)
 	b.offer("etl", `[{"name":"load"},{"name":"main"}]`)
-	cfg := api.Config{Backends: b.node.Backends(), Log: slog.New(slog.NewTextHandler(b.log, nil))}
+	cfg := api.Config{Backends: b.node.Instance().Backends(), Log: slog.New(slog.NewTextHandler(b.log, nil))}
 	b.spy = spyOn(&cfg.Backends)
 	limit(submit.Limits{})(&cfg)
 	for _, fn := range change {
@@ -84,7 +84,7 @@ func start(t testing.TB, change ...func(*api.Config)) *bench {
 	return startOn(t, &shared, change...)
 }
 
-func startOn(t testing.TB, on *nodetest.Shared, change ...func(*api.Config)) *bench {
+func startOn(t testing.TB, on *inprocess.Shared, change ...func(*api.Config)) *bench {
 	t.Helper()
 	b := newBench(t, on, change...)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -11,7 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 const mailTasks = `[{"name":"free"},{"name":"send",
@@ -111,7 +111,7 @@ func TestUploadIsRefused(t *testing.T) {
 		for i := range c.offered {
 			c.offered[i].Name += strconv.Itoa(i)
 		}
-		p := b.do("PUT", "/v1/modules/bad", string(nodetest.Module(`"tasks":`+string(windrow.JSON(c.offered)))), wasmType).problem(422, "invalid_module")
+		p := b.do("PUT", "/v1/modules/bad", string(inprocess.Module(`"tasks":`+string(windrow.JSON(c.offered)))), wasmType).problem(422, "invalid_module")
 		if !strings.Contains(p.Detail, c.want) {
 			t.Errorf("got %s, want %s", p.Detail, c.want)
 		}

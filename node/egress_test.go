@@ -19,11 +19,11 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // reaches returns why a node's connection does not reach an address, or nothing.
-func reaches(t *testing.T, n *nodetest.Node, address string) string {
+func reaches(t *testing.T, n *inprocess.Node, address string) string {
 	t.Helper()
 	host, text, _ := net.SplitHostPort(address)
 	port, _ := strconv.ParseUint(text, 10, 16)
@@ -42,15 +42,14 @@ func TestSingleNode_reachesItsMachineButNotItself(t *testing.T) {
 	database := httptest.NewServer(nil)
 	defer database.Close()
 	local := database.Listener.Addr().String()
-	n := nodetest.New(t).UseScript(nil)
+	n := inprocess.New(t).UseScript(nil)
 	n.Start()
-	n.WaitReady()
 	for _, address := range []string{local, strings.Replace(local, "127.0.0.1", "localhost", 1)} {
 		if why := reaches(t, n, address); why != "" {
 			t.Errorf("%s: %s", address, why)
 		}
 	}
-	for _, own := range []string{n.Config.HTTPAddr, n.Config.RaftAddr} {
+	for _, own := range []string{n.HTTPAddr, n.RaftAddr} {
 		for _, host := range []string{"127.0.0.1", "localhost", "127.0.0.2", "[::ffff:127.0.0.1]", "0.0.0.0"} {
 			if why := reaches(t, n, strings.Replace(own, "127.0.0.1", host, 1)); !strings.Contains(why, "not allowed") {
 				t.Errorf("its own port at %s: %q", host, why)
@@ -61,9 +60,8 @@ func TestSingleNode_reachesItsMachineButNotItself(t *testing.T) {
 		t.Errorf("a private address: %q", why)
 	}
 	for _, flags := range [][]string{{"--egress-allow", "none"}, {"--advertise-http", "windrow.example:443"}} {
-		n := nodetest.New(t, flags...).UseScript(nil)
+		n := inprocess.New(t, flags...).UseScript(nil)
 		n.Start()
-		n.WaitReady()
 		if why := reaches(t, n, local); !strings.Contains(why, "--egress-allow") {
 			t.Errorf("with %v: %q", flags, why)
 		}
@@ -75,10 +73,10 @@ func TestNode_trustsItsProxyOnlyOnRequest(t *testing.T) {
 	proxy := httptest.NewServer(http.NotFoundHandler())
 	defer proxy.Close()
 	for flags, trusted := range map[string]bool{"": true, "--insecure": false, "--insecure --egress-trust-proxy": true} {
-		n := nodetest.New(t, strings.Fields(flags)...).UseScript(nil)
-		n.Config.Proxy, n.Parts.Internet = egress.ProxyConfig{HTTPProxy: proxy.URL}, egresstest.New(t).Network()
+		n := inprocess.New(t, strings.Fields(flags)...).UseScript(nil)
+		n.Config.Proxy = egress.ProxyConfig{HTTPProxy: proxy.URL}
+		n.Parts.Internet = egresstest.New(t).Network()
 		n.Start()
-		n.WaitReady()
 		if _, err := n.Client().Connections.Put(t.Context(), "api", wire.ConnectionSettings{BaseURL: "http://unknown.example"}); err != nil {
 			t.Fatal(err)
 		}
@@ -123,15 +121,14 @@ func TestWorkerNode_opensPublicStreamsItself(t *testing.T) {
 	t.Parallel()
 	internet := egresstest.New(t) // the server has none
 	internet.Serve("shop.example", http.NotFoundHandler())
-	server := nodetest.New(t, "--role", "server").UseScript(nil)
+	server := inprocess.New(t, "--role", "server").UseScript(nil)
 	server.Parts.Internet = egresstest.New(t).Network()
 	server.Start()
-	server.WaitReady()
-	worker := nodetest.New(t, "--role", "worker", "--join", server.Config.RaftAddr, "--egress-allow", "10.0.0.0/8").UseScript(visit)
+	worker := inprocess.New(t, "--role", "worker", "--join", server.RaftAddr, "--egress-allow", "10.0.0.0/8").UseScript(visit)
 	worker.Parts.Internet = internet.Network()
 	worker.Start()
 	c := server.Client()
-	if _, _, err := c.Modules.Push(t.Context(), "web", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"get","capabilities":["network:public"]}]`))); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "web", bytes.NewReader(inprocess.Module(`"tasks":[{"name":"get","capabilities":["network:public"]}]`))); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Network: []string{"shop.example", "*.billing.example", "10.0.0.1"}}); err != nil {

@@ -17,8 +17,8 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 var largeRecord = strings.Repeat("variables ", queue.MaxInlineRecord/8)
@@ -52,7 +52,7 @@ func got[T any](v T, err error) T {
 // startFunction returns when waitingFunction waits.
 func startFunction(t *testing.T, c *windrow.Client, name string) queue.ID {
 	t.Helper()
-	if _, _, err := c.Modules.Push(t.Context(), "f", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"main","capabilities":["secret:token"]}]`))); err != nil {
+	if _, _, err := c.Modules.Push(t.Context(), "f", bytes.NewReader(inprocess.Module(`"tasks":[{"name":"main","capabilities":["secret:token"]}]`))); err != nil {
 		t.Fatal(err)
 	}
 	got(c.Tasks.Submit(t.Context(), wire.Call{ID: name, Task: "f.main", Input: []byte(`"argument"`)}))
@@ -82,9 +82,8 @@ func endFunction(t *testing.T, c *windrow.Client, name string) string {
 
 func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	t.Parallel()
-	n, ctx := nodetest.New(t).UseScript(waitingFunction), t.Context()
+	n, ctx := inprocess.New(t).UseScript(waitingFunction), t.Context()
 	n.Start()
-	n.WaitReady()
 	c := n.Client()
 	got(c.Secrets.Put(ctx, "token", wire.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
 	id := startFunction(t, c, "order")
@@ -96,10 +95,9 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	testnode.Poll(t, "the old key is deleted", func() error { return c.SecretsKeys.Delete(ctx, old) })
 	n.Stop()
 	n.Start()
-	n.WaitReady()
 	wantRecord := func(namespace string, failed bool, want string) {
 		t.Helper()
-		if r, _, err := n.Calls().OpenRecord(ctx, namespace, id, failed); string(r.Data) != want || err != nil {
+		if r, _, err := n.Instance().Calls().OpenRecord(ctx, namespace, id, failed); string(r.Data) != want || err != nil {
 			t.Errorf("the record is %.20q, want %.20q: %v", r.Data, want, err)
 		}
 	}
@@ -119,12 +117,11 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 
 func TestRecordKeys_fromBeforeARotationOpenNothingNew(t *testing.T) {
 	t.Parallel()
-	n, ctx := nodetest.New(t).UseScript(waitingFunction), t.Context()
+	n, ctx := inprocess.New(t).UseScript(waitingFunction), t.Context()
 	n.Start()
-	n.WaitReady()
 	c := n.Client()
 	id := startFunction(t, c, "order") // the worker now remembers the first generation
-	leaked, _, err := n.Calls().OpenRecord(ctx, "default", id, false)
+	leaked, _, err := n.Instance().Calls().OpenRecord(ctx, "default", id, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,33 +135,32 @@ func TestRecordKeys_fromBeforeARotationOpenNothingNew(t *testing.T) {
 	if plain, _, err := leaked.Keys.OpenRecord(stored.Data, id.String()); err == nil {
 		t.Errorf("the old keys have opened the new record: %q", plain)
 	}
-	if opened, _, err := n.Calls().OpenRecord(ctx, "default", id, true); string(opened.Data) != "failed" {
+	if opened, _, err := n.Instance().Calls().OpenRecord(ctx, "default", id, true); string(opened.Data) != "failed" {
 		t.Errorf("the cluster reads %q: %v", opened.Data, err)
 	}
 }
 
 func TestFunction_needsNoSetupOfKeys(t *testing.T) {
 	t.Parallel()
-	start := func(n *nodetest.Node) *nodetest.Node {
+	start := func(n *inprocess.Node) *inprocess.Node {
 		n.UseScript(waitingFunction).Start()
-		n.WaitReady()
 		return n
 	}
-	run := func(t *testing.T, n *nodetest.Node, name string) {
+	run := func(t *testing.T, n *inprocess.Node, name string) {
 		startFunction(t, n.Client(), name)
 		endFunction(t, n.Client(), name)
 	}
 	t.Run("only another server has one", func(t *testing.T) {
 		t.Parallel()
-		first := start(nodetest.New(t, "--role", "server"))
-		run(t, start(nodetest.New(t, "--join", first.Config.RaftAddr)), "a")
+		first := start(inprocess.New(t, "--role", "server"))
+		run(t, start(inprocess.New(t, "--join", first.RaftAddr)), "a")
 	})
 	t.Run("no server has one, and then it is lost", func(t *testing.T) {
 		t.Parallel()
-		n := start(nodetest.New(t))
+		n := start(inprocess.New(t))
 		loseKey := func() {
 			n.Stop()
-			got(0, os.Remove(filepath.Join(n.Config.DataDir, keys.FileName)))
+			got(0, os.Remove(filepath.Join(n.DataDir(), keys.FileName)))
 			start(n)
 		}
 		loseKey()

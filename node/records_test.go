@@ -8,20 +8,19 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 func TestRecords_needTheirRightAndAreAudited(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	n := nodetest.New(t, "--auth", "token").UseScript(func(ctx context.Context, a *host.Attempt) queue.Outcome {
+	n := inprocess.New(t, "--auth", "token").UseScript(func(ctx context.Context, a *host.Attempt) queue.Outcome {
 		if a.Inspect && a.OnHostCall == nil {
 			return queue.Outcome{OK: true, Result: []byte(`[{"file":"a","line":1,"locals":{"token":"hunter2hunter2"}}]`)}
 		}
 		return waitingFunction(ctx, a)
 	})
 	n.Start()
-	n.WaitReady()
 	got(n.Client().Secrets.Put(ctx, "token", wire.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
 	startFunction(t, n.Client(), "order")
 	digest := got(n.Client().Modules.Get(ctx, "f", 0)).Digest

@@ -13,12 +13,12 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // clientWith returns a client with a new token for the default namespace, and the id of the token.
-func clientWith(t *testing.T, n *nodetest.Node, role string, rights ...string) (*windrow.Client, string) {
+func clientWith(t *testing.T, n *inprocess.Node, role string, rights ...string) (*windrow.Client, string) {
 	t.Helper()
 	text := windrow.NewToken()
 	token, err := n.Client().Tokens.Create(t.Context(), wire.TokenSettings{
@@ -45,7 +45,7 @@ func codeOf(err error) string {
 
 func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
 	t.Parallel()
-	n := nodetest.New(t, "--auth", "token", "--role", "server", "--namespaces", "default").UseScript(nil)
+	n := inprocess.New(t, "--auth", "token", "--role", "server", "--namespaces", "default").UseScript(nil)
 	var last atomic.Pointer[command.Authorized]
 	n.Parts.CommandFault = func(c command.Command) bool {
 		if a, ok := c.(*command.Authorized); ok {
@@ -54,7 +54,6 @@ func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
 		return false
 	}
 	n.Start()
-	n.WaitReady()
 	c, id := clientWith(t, n, "developer")
 	if a := last.Load(); a == nil || a.Token != "admin" || a.Digest == "" {
 		t.Errorf("the administrator has sent %+v", a)
@@ -66,9 +65,8 @@ func TestToken_isCheckedAgainByTheStateMachine(t *testing.T) {
 
 func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
 	t.Parallel()
-	n := nodetest.New(t, "--auth", "token", "--role", "server", "--namespaces", "default").UseScript(nil)
+	n := inprocess.New(t, "--auth", "token", "--role", "server", "--namespaces", "default").UseScript(nil)
 	n.Start()
-	n.WaitReady()
 	const call = `{"task":"windrow.http","kwargs":{"connection":"api","path":"/"}}`
 	direct := wire.Call{Task: "windrow.http", Kwargs: []byte(`{"connection":"api","path":"/"}`)}
 	developer, _ := clientWith(t, n, "developer")
@@ -89,7 +87,7 @@ func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
 		t.Errorf("a workflow: %v", err)
 	}
 	deployer, _ := clientWith(t, n, "submitter", "upload")
-	module := nodetest.Module(`"tasks":[{"name":"t"}],"workflows":[{"name":"own","tasks":{"a":` + call + `}}]`)
+	module := inprocess.Module(`"tasks":[{"name":"t"}],"workflows":[{"name":"own","tasks":{"a":` + call + `}}]`)
 	if _, _, err := deployer.Modules.Push(t.Context(), "m", bytes.NewReader(module)); err != nil {
 		t.Errorf("a module with a workflow: %v", err)
 	}
@@ -97,12 +95,10 @@ func TestBuiltinTask_needsTheRightToConfigure(t *testing.T) {
 
 func TestUploads_countOnEveryServer(t *testing.T) {
 	t.Parallel()
-	first := nodetest.New(t, "--role", "server").UseScript(nil)
+	first := inprocess.New(t, "--role", "server").UseScript(nil)
 	first.Start()
-	first.WaitReady()
-	second := nodetest.New(t, "--role", "server", "--join", first.Config.RaftAddr).UseScript(nil)
+	second := inprocess.New(t, "--role", "server", "--join", first.RaftAddr).UseScript(nil)
 	second.Start()
-	second.WaitReady()
 	if _, err := first.Client().Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Quotas: map[string]*int64{"bytes": new(int64(1 << 20))}}); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +108,7 @@ func TestUploads_countOnEveryServer(t *testing.T) {
 		}
 		return nil
 	})
-	upload := func(n *nodetest.Node, content string) int {
+	upload := func(n *inprocess.Node, content string) int {
 		req, err := http.NewRequestWithContext(t.Context(), "PUT", fmt.Sprintf("%s/v1/blobs/sha256:%x", n.URL(), sha256.Sum256([]byte(content))), strings.NewReader(content))
 		if err != nil {
 			t.Fatal(err)

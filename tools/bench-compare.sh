@@ -16,4 +16,4 @@ git archive "$commit" | tar -x -C "$source"
 echo "building windrowd of $commit"
 # Its own Makefile applies its own patches for wazero.
 GOFLAGS='' make -C "$source" VERSION="$commit" programs
-go run ./test/bench/endtoend -base "$source/bin/windrowd" "$@"
+go test ./test/bench/endtoend -count 1 -v -timeout 6h -args -bin "$PWD/bin/windrowd" -base "$source/bin/windrowd" "$@"

@@ -43,4 +43,4 @@ awk '
 		}
 	}' bin/bench.txt
 echo
-go run ./test/bench/modules
+go test ./test/bench/modules -count 1 -v -timeout 6h -args -bin "$PWD/bin/windrowd"

@@ -23,14 +23,14 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // shop is a node with versions of the module shop. Each has a label, whose length changes its digest. The task list returns the list of its
 // version. Other tasks return the label, but fail for the input 0 in the version "bad".
 type shop struct {
 	t      *testing.T
-	node   *nodetest.Node
+	node   *inprocess.Node
 	client *windrow.Client
 	file   string
 
@@ -42,9 +42,8 @@ type shop struct {
 
 func newShop(t *testing.T) *shop {
 	s := &shop{t: t, file: filepath.Join(t.TempDir(), "shop.wasm"), labels: map[string]string{}}
-	n := nodetest.New(t).UseScript(s.run)
+	n := inprocess.New(t).UseScript(s.run)
 	n.Start()
-	n.WaitReady()
 	t.Setenv("WINDROW_SERVER", n.URL())
 	s.node, s.client = n, n.Client()
 	return s
@@ -68,7 +67,7 @@ func (s *shop) run(_ context.Context, a *host.Attempt) queue.Outcome {
 
 func (s *shop) push(label, manifest string, flags ...string) clitest.Outcome {
 	s.t.Helper()
-	code := nodetest.Module(manifest + strings.Repeat(" ", len(label)))
+	code := inprocess.Module(manifest + strings.Repeat(" ", len(label)))
 	s.mu.Lock()
 	s.labels[fmt.Sprintf("sha256:%x", sha256.Sum256(code))] = label
 	s.mu.Unlock()
@@ -152,7 +151,6 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	s.do("module show shop", "unfinished tasks or runs")
 	s.node.Stop() // the run must load its new code
 	s.node.Start()
-	s.node.WaitReady()
 	s.do("module remove shop --version 1")
 }
 

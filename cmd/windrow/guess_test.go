@@ -9,7 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 func TestGuesses_nameCommandsThatExist(t *testing.T) {
@@ -27,7 +27,7 @@ func TestGuesses_nameCommandsThatExist(t *testing.T) {
 
 func TestGuesses_workOrNameTheirFix(t *testing.T) {
 	use(t, &scripted)
-	module := string(nodetest.Module(`"tasks":[{"name":"send"}]`))
+	module := string(inprocess.Module(`"tasks":[{"name":"send"}]`))
 	invoke(t, module, "push", "-", "--name", "mail").Want(t, cli.ExitOK)
 	for _, c := range []struct {
 		line string
@@ -70,7 +70,7 @@ func TestRoot_listsFewCommands(t *testing.T) {
 
 func TestPurge_asksOnATerminal(t *testing.T) {
 	use(t, &scripted)
-	invoke(t, string(nodetest.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").Want(t, cli.ExitOK)
+	invoke(t, string(inprocess.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").Want(t, cli.ExitOK)
 	invoke(t, "", "task", "submit", "mail.send", "--countdown", "1h").Want(t, cli.ExitOK)
 	invokeOn(t.Context(), clitest.TerminalOf(80), "\n", "queue", "purge", "default").Want(t, cli.ExitUsage).Says(t, "0 pending and 1 scheduled")
 	invokeOn(t.Context(), clitest.TerminalOf(80), "y\n", "queue", "purge", "default").Want(t, cli.ExitOK).Says(t, "0 pending and 1 scheduled")
@@ -101,7 +101,7 @@ func TestMistakes_nameTheirFix(t *testing.T) {
 
 func TestWrongNames_nameTheirFix(t *testing.T) {
 	use(t, &scripted)
-	invoke(t, string(nodetest.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").Want(t, cli.ExitOK)
+	invoke(t, string(inprocess.Module(`"tasks":[{"name":"send"}]`)), "push", "-", "--name", "mail").Want(t, cli.ExitOK)
 	for command, advice := range map[string]string{
 		"task list --task mail.sen":        "did you mean mail.send?",
 		"task retry --task mail.sent":      "did you mean mail.send?",

@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/test/guests"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // invoke runs the command line with a fixed clock.
@@ -39,12 +39,12 @@ func invokeOn(ctx context.Context, s terminal.Screen, stdin string, args ...stri
 // The tests share two nodes. No worker serves other queues than default.
 var (
 	// sandboxed runs guests.
-	sandboxed = nodetest.Shared{New: func(t testing.TB) *nodetest.Node { return nodetest.New(t, "--queues", "default") }}
+	sandboxed = inprocess.Shared{New: func(t testing.TB) *inprocess.Node { return inprocess.New(t, "--queues", "default") }}
 	// scripted is for modules that would take seconds to compile.
-	scripted = nodetest.Shared{New: func(t testing.TB) *nodetest.Node { return nodetest.New(t).UseScript(script) }}
+	scripted = inprocess.Shared{New: func(t testing.TB) *inprocess.Node { return inprocess.New(t).UseScript(script) }}
 )
 
-func TestMain(m *testing.M) { nodetest.Main(m, &sandboxed, &scripted) }
+func TestMain(m *testing.M) { inprocess.Main(m, &sandboxed, &scripted) }
 
 // script lets the tasks of the module bad fail. Others return "done".
 func script(_ context.Context, a *host.Attempt) queue.Outcome {
@@ -55,7 +55,7 @@ func script(_ context.Context, a *host.Attempt) queue.Outcome {
 }
 
 // use lets the command line use a new namespace of a node.
-func use(t *testing.T, node *nodetest.Shared) (n *nodetest.Node, namespace string) {
+func use(t *testing.T, node *inprocess.Shared) (n *inprocess.Node, namespace string) {
 	t.Helper()
 	n, namespace = node.Get(t)
 	t.Setenv("WINDROW_SERVER", n.URL())
@@ -64,7 +64,7 @@ func use(t *testing.T, node *nodetest.Shared) (n *nodetest.Node, namespace strin
 }
 
 // useGuests is like use for the sandboxed node, and uploads guests as modules with their names.
-func useGuests(t *testing.T, names ...string) *nodetest.Node {
+func useGuests(t *testing.T, names ...string) *inprocess.Node {
 	t.Helper()
 	n, _ := use(t, &sandboxed)
 	for _, name := range names {

@@ -27,7 +27,7 @@ import (
 	archive "github.com/windrow-dev/windrow/runtime/source"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // packageSize is the size of each package in these tests, in bytes.
@@ -62,7 +62,7 @@ func archivesWithPackages(t *testing.T) func(line string, packages ...string) []
 }
 
 // clientOf returns a client of a namespace, and the number of bytes that it has sent.
-func clientOf(t *testing.T, n *nodetest.Node, namespace string) (*windrow.Client, *atomic.Int64) {
+func clientOf(t *testing.T, n *inprocess.Node, namespace string) (*windrow.Client, *atomic.Int64) {
 	target, err := url.Parse(n.URL())
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func clientOf(t *testing.T, n *nodetest.Node, namespace string) (*windrow.Client
 }
 
 // storedBytes returns the size of a node's blobs, without the shell, which a node can store at any time.
-func storedBytes(t *testing.T, n *nodetest.Node) (size int64) {
+func storedBytes(t *testing.T, n *inprocess.Node) (size int64) {
 	err := n.Server().Blobs.Local.List(func(i blob.Info) bool {
 		if i.Digest != builtin.BashDigest() {
 			size += i.Size
@@ -105,10 +105,9 @@ func joinedModule(_ context.Context, a *host.Attempt) queue.Outcome {
 }
 
 func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
-	server := nodetest.New(t, "--role", "server").UseScript(nil)
+	server := inprocess.New(t, "--role", "server").UseScript(nil)
 	server.Start()
-	server.WaitReady()
-	nodetest.New(t, "--role", "worker", "--join", server.Config.RaftAddr).UseScript(joinedModule).Start()
+	inprocess.New(t, "--role", "worker", "--join", server.RaftAddr).UseScript(joinedModule).Start()
 	pack := archivesWithPackages(t)
 	push := func(namespace, name string, whole []byte, wantSent, wantStored int64) *wire.Module { // in packages
 		t.Helper()
@@ -143,9 +142,8 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Run("only the packages of the remaining modules are referenced, also after a restore", func(t *testing.T) {
-		restored := nodetest.New(t).UseScript(joinedModule)
+		restored := inprocess.New(t).UseScript(joinedModule)
 		restored.Start()
-		restored.WaitReady()
 		file := filepath.Join(t.TempDir(), "backup")
 		invoke(t, "", "cluster", "backup", file, "--server", server.URL()).Want(t, cli.ExitOK)
 		invoke(t, "", "cluster", "restore", file, "--server", restored.URL()).Want(t, cli.ExitOK)
@@ -153,7 +151,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		if _, err := c.Modules.Download(t.Context(), "other", 0, io.Discard); err != nil {
 			t.Error(err)
 		}
-		for _, n := range []*nodetest.Node{server, restored} {
+		for _, n := range []*inprocess.Node{server, restored} {
 			if s := n.Server(); s.Referenced(first.Parts[0].Digest) || !s.Referenced(second.Parts[0].Digest) || !s.Referenced(second.Parts[1].Digest) {
 				t.Errorf("got %v", s.Machine().Blobs())
 			}

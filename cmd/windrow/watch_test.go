@@ -13,8 +13,8 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // TestLogsGoOn verifies that no line is lost if the node closes the connection.
@@ -39,7 +39,7 @@ func TestLogsGoOn(t *testing.T) {
 // TestGetShowsProgress shows a running task.
 func TestGetShowsProgress(t *testing.T) {
 	over := make(chan struct{})
-	n := nodetest.New(t).UseScript(func(ctx context.Context, a *host.Attempt) queue.Outcome {
+	n := inprocess.New(t).UseScript(func(ctx context.Context, a *host.Attempt) queue.Outcome {
 		a.OnLog([]byte("begun\n"))
 		a.OnProgress([]byte(`{"done":1,"total":2,"note":"mails"}`))
 		select {
@@ -49,7 +49,6 @@ func TestGetShowsProgress(t *testing.T) {
 		return queue.Outcome{OK: true, Result: []byte("2")}
 	})
 	n.Start()
-	n.WaitReady()
 	t.Setenv("WINDROW_SERVER", n.URL())
 	invoke(t, "", "push", "--name", "bar", wasmFile(t, "noop")).Want(t, cli.ExitOK)
 	id := strings.TrimSpace(invoke(t, "", "task", "submit", "bar").Want(t, cli.ExitOK).Stdout)

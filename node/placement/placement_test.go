@@ -19,8 +19,8 @@ import (
 	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // forbidden fails the test if its node runs any code.
@@ -67,16 +67,15 @@ func TestRouter_runsCodeOnlyWhereItsNamespaceIsServed(t *testing.T) {
 		t.Run(flag, func(t *testing.T) {
 			t.Parallel()
 			ctx, ca := t.Context(), peertest.NewAuthority(t)
-			newNode := func(role string, flags ...string) *nodetest.Node {
+			newNode := func(role string, flags ...string) *inprocess.Node {
 				files := ca.Issue("127.0.0.1", role)
 				flags = append(flags, "--auth=token", "--tls-cert", files.Cert, "--tls-key", files.Key, "--tls-ca", files.CA)
-				return nodetest.New(t, flags...).UseScript(waitingFunction)
+				return inprocess.New(t, flags...).UseScript(waitingFunction)
 			}
 			server := newNode("windrow://server", flag)
 			server.Parts.Sandboxes = forbidden{server.Parts.Sandboxes, t}
 			server.Start()
-			server.WaitReady()
-			join := func(w *nodetest.Node) {
+			join := func(w *inprocess.Node) {
 				w.Start()
 				testnode.Poll(t, "the worker", func() error {
 					if server.Server().AddrOf(w.Config.NodeID) == "" {
@@ -85,20 +84,20 @@ func TestRouter_runsCodeOnlyWhereItsNamespaceIsServed(t *testing.T) {
 					return nil
 				})
 			}
-			stranger := newNode("windrow://worker/a?namespaces=others", "--role=worker", "--node-id=a", "--join", server.Config.RaftAddr)
+			stranger := newNode("windrow://worker/a?namespaces=others", "--role=worker", "--node-id=a", "--join", server.RaftAddr)
 			stranger.Parts.Sandboxes = forbidden{stranger.Parts.Sandboxes, t}
 			join(stranger)
 
 			c := clientOf(t, server).WithNamespace("team")
 			push := func(name string) error {
-				_, _, err := c.Modules.Push(ctx, name, bytes.NewReader(nodetest.Module(`"tasks":[{"name":"wait"}]`)))
+				_, _, err := c.Modules.Push(ctx, name, bytes.NewReader(inprocess.Module(`"tasks":[{"name":"wait"}]`)))
 				return err
 			}
 			wantError(t, push("job"), "no worker serves it")
-			_, err := server.Server().Net.DialForNamespace(ctx, stranger.Config.RaftAddr, placement.Kind, "team")
+			_, err := server.Server().Net.DialForNamespace(ctx, stranger.RaftAddr, placement.Kind, "team")
 			wantError(t, err, "does not allow namespace team")
 
-			worker := newNode("windrow://worker/b?namespaces=team", "--role=worker", "--node-id=b", "--join", server.Config.RaftAddr)
+			worker := newNode("windrow://worker/b?namespaces=team", "--role=worker", "--node-id=b", "--join", server.RaftAddr)
 			worker.Parts.Sandboxes = picky{worker.Parts.Sandboxes}
 			join(worker)
 			wantError(t, push("broken"), "SyntaxError in line 1")
@@ -127,7 +126,7 @@ func wantError(t *testing.T, err error, want string) {
 	}
 }
 
-func clientOf(t *testing.T, n *nodetest.Node) *windrow.Client {
+func clientOf(t *testing.T, n *inprocess.Node) *windrow.Client {
 	authority, err := os.ReadFile(n.Config.TLSCA)
 	if err != nil {
 		t.Fatal(err)
@@ -136,7 +135,7 @@ func clientOf(t *testing.T, n *nodetest.Node) *windrow.Client {
 	roots.AppendCertsFromPEM(authority)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
 	t.Cleanup(transport.CloseIdleConnections)
-	c, err := windrow.New(windrow.Config{Servers: []string{n.URL()}, Token: n.Token(), Transport: transport, RetryFor: -1})
+	c, err := windrow.New(windrow.Config{Servers: []string{n.URL()}, Token: n.Token, Transport: transport, RetryFor: -1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,15 +34,15 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // rogue is a worker for the namespaces sales and hr that makes no checks of its own.
 type rogue struct {
 	t      *testing.T
 	ca     *peertest.Authority
-	node   *nodetest.Node // the server
+	node   *inprocess.Node // the server
 	addr   string
 	net    *peer.Net
 	leader workerstream.Client
@@ -58,9 +58,8 @@ func newRogue(t *testing.T) *rogue {
 	t.Parallel()
 	ca := peertest.NewAuthority(t)
 	own := ca.Issue("127.0.0.1", "windrow://server")
-	n := nodetest.New(t, "--role", "server", "--tls-cert", own.Cert, "--tls-key", own.Key, "--tls-ca", own.CA).UseScript(nil)
+	n := inprocess.New(t, "--role", "server", "--tls-cert", own.Cert, "--tls-key", own.Key, "--tls-ca", own.CA).UseScript(nil)
 	n.Start()
-	n.WaitReady()
 	net, err := listen(ca, "windrow://worker/w1?namespaces=sales,hr")
 	if err != nil {
 		t.Fatal(err)
@@ -251,7 +250,7 @@ func TestWorker_loadsAndStoresTheLargeValuesOfItsTasks(t *testing.T) {
 	r := newRogue(t) // only for its server
 	cert := r.ca.Issue("127.0.0.1", "windrow://worker/w2?namespaces=default")
 	large := fmt.Sprintf("%q", strings.Repeat("x", 2*queue.MaxInline))
-	nodetest.New(t, "--role", "worker", "--node-id", "w2", "--join", r.addr, "--tls-cert", cert.Cert, "--tls-key", cert.Key, "--tls-ca", cert.CA).
+	inprocess.New(t, "--role", "worker", "--node-id", "w2", "--join", r.addr, "--tls-cert", cert.Cert, "--tls-key", cert.Key, "--tls-ca", cert.CA).
 		UseScript(func(_ context.Context, a *host.Attempt) queue.Outcome {
 			return queue.Outcome{OK: true, Result: fmt.Appendf(nil, "[%t,%s]", len(a.Input) >= len(large), large)}
 		}).Start()
@@ -262,9 +261,9 @@ func TestWorker_loadsAndStoresTheLargeValuesOfItsTasks(t *testing.T) {
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13}}
 	defer transport.CloseIdleConnections()
-	c, err := windrow.New(windrow.Config{Servers: []string{r.node.URL()}, Token: r.node.Token(), Transport: transport})
+	c, err := windrow.New(windrow.Config{Servers: []string{r.node.URL()}, Token: r.node.Token, Transport: transport})
 	if err == nil {
-		_, _, err = c.Modules.Push(t.Context(), "m", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"copy"}]`)))
+		_, _, err = c.Modules.Push(t.Context(), "m", bytes.NewReader(inprocess.Module(`"tasks":[{"name":"copy"}]`)))
 	}
 	if err != nil {
 		t.Fatal(err)

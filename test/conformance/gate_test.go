@@ -13,17 +13,17 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // modules lists the guests that the canvases call.
 var modules = []string{"echo", "noop", "trap", "fail", "flaky"}
 
 // sandboxed is a node that runs the real guests.
-var sandboxed = nodetest.Shared{New: func(t testing.TB) *nodetest.Node { return nodetest.New(t) }}
+var sandboxed = inprocess.Shared{New: func(t testing.TB) *inprocess.Node { return inprocess.New(t) }}
 
-func TestMain(m *testing.M) { nodetest.Main(m, &sandboxed) }
+func TestMain(m *testing.M) { inprocess.Main(m, &sandboxed) }
 
 // newClient returns a client for a new namespace of the sandboxed node.
 func newClient(t *testing.T) *windrow.Client {
@@ -36,7 +36,7 @@ func newClient(t *testing.T) *windrow.Client {
 
 // gated is a node whose attempts wait until the test lets them end. So the test chooses their order.
 type gated struct {
-	*nodetest.Node
+	*inprocess.Node
 	client  *windrow.Client
 	arrived chan struct{}
 
@@ -47,9 +47,8 @@ type gated struct {
 func startGated(t *testing.T) *gated {
 	t.Helper()
 	g := &gated{arrived: make(chan struct{}, 1)}
-	g.Node = nodetest.New(t, "--concurrency", "500").UseScript(g.attempt)
+	g.Node = inprocess.New(t, "--concurrency", "500").UseScript(g.attempt)
 	g.Start()
-	g.WaitReady()
 	g.client = g.Client()
 	testnode.Push(t, g.client, modules...)
 	return g
@@ -136,5 +135,4 @@ func (g *gated) advance(limit context.Context, order *rand.Rand, n int, runs ...
 func (g *gated) restart(order *rand.Rand) {
 	g.release(order, math.MaxInt, func(context.Context) { g.Stop() })
 	g.Start()
-	g.WaitReady()
 }

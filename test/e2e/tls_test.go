@@ -18,7 +18,7 @@ func TestTLSInit_createsAWholeCluster(t *testing.T) {
 	mustCLI(t, nil, "cluster", "tls", "init", "--dir", dir, "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1", "--worker", "w1=127.0.0.1")
 	secure := func(name string) *testnode.Node {
 		ca := filepath.Join(dir, "ca.pem")
-		n := inprocess.New(t, "--tls-ca", ca, "--tls-cert", filepath.Join(dir, name+".pem"), "--tls-key", filepath.Join(dir, name+".key"))
+		n := inprocess.NewEndToEnd(t, "--tls-ca", ca, "--tls-cert", filepath.Join(dir, name+".pem"), "--tls-key", filepath.Join(dir, name+".key"))
 		n.Scheme, n.CAFile = "https", ca
 		return n
 	}

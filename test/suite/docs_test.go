@@ -16,7 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // greet replaces the task of the README.
@@ -34,10 +34,9 @@ var block = regexp.MustCompile("(?ms)^```(python|ts|go)\n(.*?)^```")
 // TestDocs_clientExamplesRun runs the examples in docs/clients.md. That for Go is only
 // compiled, because it uses the default address.
 func TestDocs_clientExamplesRun(t *testing.T) {
-	n := nodetest.New(t).UseScript(greet)
+	n := inprocess.New(t).UseScript(greet)
 	n.Start()
-	n.WaitReady()
-	if _, _, err := n.Client().Modules.Push(t.Context(), "hello", bytes.NewReader(nodetest.Module(`"tasks":[{"name":"greet"}]`))); err != nil {
+	if _, _, err := n.Client().Modules.Push(t.Context(), "hello", bytes.NewReader(inprocess.Module(`"tasks":[{"name":"greet"}]`))); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("WINDROW_SERVER", n.URL())

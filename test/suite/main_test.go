@@ -10,12 +10,12 @@ import (
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
-var shared = nodetest.Shared{New: func(t testing.TB) *nodetest.Node { return nodetest.New(t) }}
+var shared = inprocess.Shared{New: func(t testing.TB) *inprocess.Node { return inprocess.New(t) }}
 
-func TestMain(m *testing.M) { nodetest.Main(m, &shared) }
+func TestMain(m *testing.M) { inprocess.Main(m, &shared) }
 
 func newClient(t *testing.T, config windrow.Config) *windrow.Client {
 	t.Helper()

@@ -44,14 +44,23 @@ func (c *Cluster) Join(w *Node) {
 	c.WaitWorker(id)
 }
 
-// Found starts the servers of a new cluster.
+// Found starts the servers of a new cluster, and waits until they are ready.
 func (c *Cluster) Found(flags ...string) {
 	c.t.Helper()
-	for i, n := range c.Nodes {
-		n.Flags = append(
-			append([]string{"--node-id", fmt.Sprintf("n%d", i+1), "--bootstrap-expect", fmt.Sprint(len(c.Nodes)), "--join", c.join()}, flags...), n.Flags...)
+	c.Bootstrap(flags...)
+	for _, n := range c.Nodes {
+		n.WaitReady()
 	}
-	c.Start()
+}
+
+// Bootstrap starts the servers of a new cluster without waiting for them.
+func (c *Cluster) Bootstrap(flags ...string) {
+	c.t.Helper()
+	for i, n := range c.Nodes {
+		membership := []string{"--node-id", fmt.Sprintf("n%d", i+1), "--bootstrap-expect", fmt.Sprint(len(c.Nodes)), "--join", c.join()}
+		n.Flags = slices.Concat(membership, flags, n.Flags)
+		n.Launch()
+	}
 }
 
 // Start starts all servers and waits until they are ready.

@@ -1,6 +1,6 @@
 // Package testnode starts and stops real windrowd processes for tests, and
-// provides clients for them. Package inprocess starts the same nodes without a process. It never sleeps: it polls for a visible change
-// until a deadline.
+// provides clients for them. Package inprocess starts the same nodes without a process.
+// It never sleeps: it polls for a visible change until a deadline.
 package testnode
 
 import (
@@ -78,19 +78,24 @@ func Start(t testing.TB, flags ...string) *Node {
 	return n
 }
 
-// Launch starts the node without waiting for it.
-func (n *Node) Launch() {
-	n.t.Helper()
+// Args returns the arguments with which the node starts.
+func (n *Node) Args() []string {
 	args := append([]string{"--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr}, n.Flags...)
 	if !checkout.UnderMake() || os.Getenv(OverlayEnv) != "" { // the overlay of a mutant replaces the one with our patches
 		args = append(args, "--allow-weak-sandbox")
 	}
+	return args
+}
+
+// Launch starts the node without waiting for it.
+func (n *Node) Launch() {
+	n.t.Helper()
 	n.log = &logFile{}
 	launch := n.launchProcess
 	if n.Run != nil {
 		launch = n.launchHere
 	}
-	wait, done := launch(args), make(chan struct{})
+	wait, done := launch(n.Args()), make(chan struct{})
 	n.done = done
 	go func() {
 		n.exitCode = wait()
@@ -337,7 +342,7 @@ func (n *Node) cleanup() {
 		}
 	}
 	if n.process == nil && n.exitCode != 0 {
-		n.t.Error("the node has failed, or could not be closed")
+		n.t.Errorf("the node at %s has failed, or could not be closed", n.HTTPAddr)
 	}
 	if n.t.Failed() {
 		n.t.Logf("log of %s:\n%s", n.HTTPAddr, n.Log())

@@ -9,17 +9,16 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // TestAccess tests what tasks can ask for, on one node without options.
 func TestAccess(t *testing.T) {
 	internet := egresstest.New(t)
 	serveCustomer(internet)
-	n := nodetest.New(t)
+	n := inprocess.New(t)
 	n.Parts.Internet = internet.Network()
 	n.Start()
-	n.WaitReady()
 	t.Run("secrets", func(t *testing.T) { checkSecrets(t, n) })
 	t.Run("public", func(t *testing.T) { checkPublic(t, n) })
 	t.Run("logins", func(t *testing.T) { checkLogins(t, n) })

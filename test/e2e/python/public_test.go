@@ -12,7 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	connections "github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
 
@@ -62,7 +62,7 @@ func serveCustomer(internet *egresstest.Internet) {
 }
 
 // checkPublic delivers webhooks to URLs that strangers choose. The node's connections can reach loopback.
-func checkPublic(t *testing.T, n *nodetest.Node) {
+func checkPublic(t *testing.T, n *inprocess.Node) {
 	const customer = "://hooks.customer.example"
 	c := n.Client()
 	inside := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a task has reached a private address") }))

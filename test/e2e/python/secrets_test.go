@@ -18,7 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/backup"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
 
@@ -92,7 +92,7 @@ func signed(key string) string {
 }
 
 // checkSecrets runs tasks that read secrets and variables, also while their module is imported.
-func checkSecrets(t *testing.T, n *nodetest.Node) {
+func checkSecrets(t *testing.T, n *inprocess.Node) {
 	const mark = "t0p-s3cret" // in all values
 	c := n.Client()
 	putSecret := func(name, value string, modules ...string) {
@@ -163,7 +163,7 @@ func checkSecrets(t *testing.T, n *nodetest.Node) {
 }
 
 // checkNowhere checks that a text is in no file, log or response of a node.
-func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
+func checkNowhere(t *testing.T, n *inprocess.Node, text string) {
 	t.Helper()
 	places := map[string][]byte{"the node's log": []byte(n.Log())}
 	paths := []string{"/v1/tasks", "/v1/modules", "/v1/secrets", "/v1/audit"}
@@ -187,7 +187,7 @@ func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
 			t.Errorf("%s contains a secret", place)
 		}
 	}
-	_ = filepath.WalkDir(n.Config.DataDir, func(path string, _ fs.DirEntry, _ error) error { // the node deletes files meanwhile
+	_ = filepath.WalkDir(n.DataDir(), func(path string, _ fs.DirEntry, _ error) error { // the node deletes files meanwhile
 		if f, err := os.Open(path); err == nil {
 			defer f.Close()
 			if content, _ := io.ReadAll(io.LimitReader(f, 32<<20)); bytes.Contains(content, []byte(text)) { // the rest of larger files is empty
@@ -199,7 +199,7 @@ func checkNowhere(t *testing.T, n *nodetest.Node, text string) {
 }
 
 // backupContent returns all entries of a new backup, without their compression.
-func backupContent(t *testing.T, n *nodetest.Node) []byte {
+func backupContent(t *testing.T, n *inprocess.Node) []byte {
 	t.Helper()
 	var file, content bytes.Buffer
 	if err := n.Client().Backups.Download(t.Context(), &file); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/nodetest"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
+	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 	"github.com/windrow-dev/windrow/test/testservice"
 )
@@ -40,7 +40,7 @@ def both(name: str) -> str:
 `
 
 // checkLogins reaches HTTP APIs with each way to log in, with short requests and with streams.
-func checkLogins(t *testing.T, n *nodetest.Node) {
+func checkLogins(t *testing.T, n *inprocess.Node) {
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch _, password, _ := r.BasicAuth(); {
 		case r.URL.Path == "/token" && password == "s3cret-of-app":
@@ -94,7 +94,7 @@ def form() -> dict:
 `
 
 // checkPresigned lets the real botocore create a link for a customer.
-func checkPresigned(t *testing.T, n *nodetest.Node) {
+func checkPresigned(t *testing.T, n *inprocess.Node) {
 	checkout.OnlyFull(t) // its import takes some seconds
 	s, c := testservice.S3(t), n.Client()
 	putConnections(t, c, map[string]string{

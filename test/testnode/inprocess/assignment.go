@@ -1,4 +1,4 @@
-package nodetest
+package inprocess
 
 import (
 	"testing"

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package endtoend
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 // ratios of the pairs. Consecutive rounds run under the same conditions. So the
 // ratios are reliable even if individual values vary by half.
 func (b *bench) compare(ctx context.Context, rounds int, only, base string) error {
-	sides := [2]*bench{b, {bin: base, figures: map[string]*figure{}}}
+	sides := [2]*bench{b, {t: b.t, bin: base, figures: map[string]*figure{}}}
 	defer sides[1].close()
 	for _, m := range measures {
 		if m.name == "fsync" || !m.taken(only) {

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package endtoend
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/bench/onenode"
 )
 
 // restFor is the time for the node to free memory after its last task.
@@ -37,9 +36,7 @@ func finished(ctx context.Context, b *bench) error {
 	b.note(named("rate"), float64(b.tasks)/time.Since(begun).Seconds(), "/s")
 	b.note(named("most resident memory"), n.memory("VmHWM"), "MiB")
 	b.noteMemory(named("just after the last"), n)
-	if err := onenode.Rest(ctx, restFor); err != nil {
-		return err
-	}
+	<-time.After(restFor)
 	b.aim = "≤ 200 MiB"
 	b.noteMemory(named("a minute later"), n)
 	b.aim = "–"
@@ -47,13 +44,11 @@ func finished(ctx context.Context, b *bench) error {
 	if err := n.reads(b, named("read one")); err != nil {
 		return err
 	}
-	n.kill()
+	n.Kill()
 	if err := n.start(ctx); err != nil {
 		return err
 	}
-	if err := onenode.Rest(ctx, restFor); err != nil {
-		return err
-	}
+	<-time.After(restFor)
 	b.noteMemory(named("a minute after a restart"), n)
 	return nil
 }
@@ -92,5 +87,5 @@ func (n *node) reads(b *bench, name string) error {
 
 // memory returns a value of the process's status in MiB.
 func (n *node) memory(field string) float64 {
-	return onenode.Number(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid), field+":") / 1024
+	return float64(n.Memory(field)) / (1 << 20)
 }

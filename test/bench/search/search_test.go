@@ -1,10 +1,10 @@
 //go:build linux
 
-// Command search measures how long a search in the arguments of many tasks takes, and how much
+// Package search measures how long a search in the arguments of many tasks takes, and how much
 // throughput a node loses while somebody searches. A search has no index, so it costs nothing at other times.
 //
-//	make programs && go run ./test/bench/search
-package main
+//	make bench-search
+package search
 
 import (
 	"context"
@@ -15,29 +15,33 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"testing"
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/bench/onenode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-func main() {
-	bin := flag.String("bin", "bin/windrowd", "the node to measure")
-	tasks := flag.Int("tasks", 1_000_000, "number of tasks to search")
-	rounds := flag.Int("rounds", 3, "number of rounds, each with four measurements of the throughput")
-	work := flag.Duration("work", 10*time.Second, "duration of each measurement of the throughput")
-	flag.Parse()
-	onenode.Main("search", func(ctx context.Context) error { return measure(ctx, *bin, *tasks, *rounds, *work) })
+var (
+	binFlag    = flag.String("bin", "", "absolute path of the windrowd to measure; without it, nothing is measured")
+	tasksFlag  = flag.Int("tasks", 1_000_000, "number of tasks to search")
+	roundsFlag = flag.Int("rounds", 3, "number of rounds, each with four measurements of the throughput")
+	workFlag   = flag.Duration("work", 10*time.Second, "duration of each measurement of the throughput")
+)
+
+func TestSearch(t *testing.T) {
+	if *binFlag == "" {
+		t.Skip("run make bench-search")
+	}
+	n := testnode.StartMeasured(t, *binFlag)
+	if err := measure(t.Context(), n, *tasksFlag, *roundsFlag, *workFlag); err != nil {
+		t.Fatal(err)
+	}
 }
 
-func measure(ctx context.Context, bin string, tasks, rounds int, work time.Duration) error {
-	n, err := onenode.Start(ctx, bin)
-	if err != nil {
-		return err
-	}
-	defer n.Remove()
-	b := &bench{client: n.Client, url: n.URL}
+func measure(ctx context.Context, n *testnode.Node, tasks, rounds int, work time.Duration) error {
+	b := &bench{client: n.Client(), url: n.URL()}
 	for b.done < tasks {
 		if err := b.runBatch(ctx); err != nil {
 			return err

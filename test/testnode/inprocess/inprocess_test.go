@@ -1,4 +1,4 @@
-package nodetest
+package inprocess
 
 import (
 	"bytes"
@@ -9,7 +9,8 @@ import (
 )
 
 func TestNode_keepsResultsAcrossRestarts(t *testing.T) {
-	n := Start(t, "--auth", "token")
+	n := New(t, "--auth", "token")
+	n.Start()
 	c := n.Client()
 	if _, _, err := c.Modules.Push(t.Context(), "echo", bytes.NewReader(guests.Wasm(guests.Echo))); err != nil {
 		t.Fatal(err)
@@ -24,6 +25,5 @@ func TestNode_keepsResultsAcrossRestarts(t *testing.T) {
 		}
 		n.Stop()
 		n.Start()
-		n.WaitReady()
 	}
 }

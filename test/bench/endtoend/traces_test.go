@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package endtoend
 
 import (
 	"context"
@@ -46,11 +46,8 @@ func traces(ctx context.Context, b *bench) error {
 // traced measures one node: the time of single tasks, and the rate of tasks that 64 clients submit
 // one by one.
 func (b *bench) traced(ctx context.Context, name string, env []string) error {
-	n, err := b.newNode()
-	if err != nil {
-		return err
-	}
-	n.env = env
+	n := b.newNode()
+	n.Env = env
 	if err := n.start(ctx); err != nil {
 		return err
 	}

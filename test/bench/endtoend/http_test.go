@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package endtoend
 
 import (
 	"bytes"
@@ -9,88 +9,42 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/windrow-dev/windrow/test/guests"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-// node is the windrowd process to measure.
+// node sends plain HTTP requests to a measured node. The Go client would add its own
+// time and retries to the measurements.
 type node struct {
-	bin, dir   string
-	http, raft string
-	flags, env []string
-	cmd        *exec.Cmd
-	client     *http.Client
+	*testnode.Node
+	client *http.Client
 }
 
-func (b *bench) newNode(flags ...string) (*node, error) {
-	dir, err := os.MkdirTemp("", "windrow-bench-")
-	if err != nil {
-		return nil, err
-	}
-	n := &node{bin: b.bin, dir: dir, flags: flags,
-		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}, Timeout: 5 * time.Minute}}
-	for _, addr := range []*string{&n.http, &n.raft} {
-		if *addr, err = freeAddr(); err != nil {
-			return nil, err
-		}
+func (b *bench) newNode(flags ...string) *node {
+	n := &node{
+		Node:   testnode.NewMeasured(b.t, b.bin, flags...),
+		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}, Timeout: 5 * time.Minute},
 	}
 	b.nodes = append(b.nodes, n)
-	return n, nil
-}
-
-// Nodes use one port after the other, below those of outgoing connections. The
-// kernel would sometimes choose the same port for two nodes of a cluster.
-const firstPort, portCount = 30_000, 2000
-
-var usedPorts int
-
-func freeAddr() (string, error) {
-	for range portCount {
-		usedPorts++
-		addr := fmt.Sprintf("127.0.0.1:%d", firstPort+usedPorts%portCount)
-		if ln, err := net.Listen("tcp", addr); err == nil {
-			return addr, ln.Close()
-		}
-	}
-	return "", errors.New("no port is free")
+	return n
 }
 
 // start starts a new node and uploads the guests.
 func (b *bench) start(ctx context.Context, flags ...string) (*node, error) {
-	n, err := b.newNode(flags...)
-	if err == nil {
-		err = n.start(ctx)
+	n := b.newNode(flags...)
+	if err := n.start(ctx); err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = n.push()
-	}
-	return n, err
+	return n, n.push()
 }
 
 // three starts a cluster of three servers, uploads the guests, and returns the leader first.
 func (b *bench) three(ctx context.Context) ([]*node, error) {
-	var all []*node
-	var join []string
-	for range 3 {
-		n, err := b.newNode()
-		if err != nil {
-			return nil, err
-		}
-		all, join = append(all, n), append(join, n.raft)
-	}
-	for _, n := range all {
-		n.flags = []string{"--bootstrap-expect", "3", "--join", strings.Join(join, ",")}
-		if err := n.launch(); err != nil {
-			return nil, err
-		}
-	}
+	all := []*node{b.newNode(), b.newNode(), b.newNode()}
+	testnode.Of(b.t, all[0].Node, all[1].Node, all[2].Node).Bootstrap()
 	for i, n := range all {
 		if err := n.ready(ctx); err != nil {
 			return nil, err
@@ -109,24 +63,14 @@ func (n *node) leads() bool {
 
 // start starts the process and waits until it is ready.
 func (n *node) start(ctx context.Context) error {
-	if err := n.launch(); err != nil {
-		return err
-	}
+	n.Launch()
 	return n.ready(ctx)
-}
-
-func (n *node) launch() error {
-	args := append([]string{"--data-dir", filepath.Join(n.dir, "data"), "--http-addr", n.http, "--raft-addr", n.raft, "--log-level", "warn"}, n.flags...)
-	n.cmd = exec.Command(n.bin, args...)
-	n.cmd.Env = append(append(os.Environ(), "WINDROW_PREPARE_LANGUAGES=false"), n.env...) // preparing them would disturb the measurement
-	n.cmd.Stderr = os.Stderr
-	return n.cmd.Start()
 }
 
 // ready polls without a pause, so that it does not add to the measured time.
 func (n *node) ready(ctx context.Context) error {
 	for begun := time.Now(); ; {
-		if resp, err := n.client.Get("http://" + n.http + "/readyz"); err == nil {
+		if resp, err := n.client.Get(n.URL() + "/readyz"); err == nil {
 			_, _ = io.Copy(io.Discard, resp.Body)
 			_ = resp.Body.Close()
 			if resp.StatusCode == http.StatusOK {
@@ -139,20 +83,8 @@ func (n *node) ready(ctx context.Context) error {
 	}
 }
 
-func (n *node) kill() {
-	_ = n.cmd.Process.Kill()
-	_ = n.cmd.Wait()
-}
-
-func (n *node) remove() {
-	if n.cmd != nil && n.cmd.ProcessState == nil {
-		n.kill()
-	}
-	_ = os.RemoveAll(n.dir)
-}
-
 func (n *node) get(path string) ([]byte, error) {
-	resp, err := n.client.Get("http://" + n.http + path)
+	resp, err := n.client.Get(n.URL() + path)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +108,7 @@ func (n *node) send(method, path, kind string, body []byte) error {
 
 // ask works like send and returns the response body.
 func (n *node) ask(method, path, kind string, body []byte) ([]byte, error) {
-	req, err := http.NewRequest(method, "http://"+n.http+path, bytes.NewReader(body))
+	req, err := http.NewRequest(method, n.URL()+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -208,13 +140,4 @@ func (n *node) push() error {
 func (n *node) rss() float64 { return n.memory("RssAnon") }
 
 // disk returns the size of the data folder in MiB.
-func (n *node) disk() float64 {
-	var sum int64
-	_ = filepath.Walk(n.dir, func(_ string, i os.FileInfo, err error) error {
-		if err == nil {
-			sum += i.Size()
-		}
-		return nil
-	})
-	return float64(sum) / (1 << 20)
-}
+func (n *node) disk() float64 { return float64(n.DataSize()) / (1 << 20) }

@@ -1,4 +1,4 @@
-package nodetest
+package inprocess
 
 import (
 	"fmt"
@@ -27,7 +27,6 @@ func (s *Shared) Get(t testing.TB) (n *Node, namespace string) {
 		s.life.TB = t
 		n := s.New(&s.life)
 		n.Start()
-		n.WaitReady()
 		s.node = n
 	})
 	if s.node == nil {
@@ -72,7 +71,7 @@ func (l *lifetime) Cleanup(f func()) {
 
 // TempDir implements testing.TB.
 func (l *lifetime) TempDir() string {
-	dir, err := os.MkdirTemp("", "nodetest")
+	dir, err := os.MkdirTemp("", "inprocess")
 	if err != nil {
 		l.Fatal(err)
 	}

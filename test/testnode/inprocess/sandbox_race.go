@@ -1,6 +1,6 @@
 //go:build race
 
-package nodetest
+package inprocess
 
 import (
 	"testing"

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package endtoend
 
 import (
 	"bytes"
@@ -45,9 +45,9 @@ func laterOf(ctx context.Context, b *bench) error {
 	}
 	b.note("1,000,000 tasks for later: submit rate", laterCount/time.Since(begun).Seconds(), "/s")
 	b.note("1,000,000 tasks for later: memory", n.rss(), "MiB")
-	n.kill()
+	n.Kill()
 	begun = time.Now()
-	if err := errors.Join(n.launch(), n.ready(ctx)); err != nil {
+	if err := n.start(ctx); err != nil {
 		return err
 	}
 	b.noteTime("1,000,000 tasks for later: kill -9, start → ready", time.Since(begun))

@@ -1,10 +1,10 @@
 //go:build linux
 
-// Command modules measures how much memory a node needs for many different Python
+// Package modules measures how much memory a node needs for many different Python
 // modules. It uploads them one after the other, and runs a task of each one twice.
 //
-//	make programs && go run ./test/bench/modules
-package main
+//	make bench-modules
+package modules
 
 import (
 	"bytes"
@@ -14,12 +14,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"testing"
 	"time"
 
 	"github.com/windrow-dev/windrow/runtime/source"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
-	"github.com/windrow-dev/windrow/test/bench/onenode"
+	"github.com/windrow-dev/windrow/test/testnode"
 )
 
 // text is the code of a module. %d makes each one different.
@@ -45,35 +46,38 @@ def items() -> str:
     return json.dumps(sorted(RATES))
 `
 
-func main() {
-	bin := flag.String("bin", "bin/windrowd", "the node to measure")
-	count := flag.Int("modules", 1000, "number of modules")
-	flag.Parse()
-	onenode.Main("modules", func(ctx context.Context) error { return measure(ctx, *bin, *count) })
+var (
+	binFlag   = flag.String("bin", "", "absolute path of the windrowd to measure; without it, nothing is measured")
+	countFlag = flag.Int("modules", 1000, "number of modules")
+)
+
+func TestModules(t *testing.T) {
+	if *binFlag == "" {
+		t.Skip("run make bench-modules")
+	}
+	if err := measure(t.Context(), testnode.StartMeasured(t, *binFlag), *countFlag); err != nil {
+		t.Fatal(err)
+	}
 }
 
-func measure(ctx context.Context, bin string, count int) error {
-	n, err := onenode.Start(ctx, bin)
-	if err != nil {
-		return err
-	}
-	defer n.Remove()
-	if err := upload(ctx, n, 0); err != nil { // prepares the runtime of Python
+func measure(ctx context.Context, n *testnode.Node, count int) error {
+	c := n.Client()
+	if err := upload(ctx, c, 0); err != nil { // prepares the runtime of Python
 		return err
 	}
 	show := func(state string) {
 		node, sandboxes := n.Footprint()
-		fmt.Printf("%-40s %8.0f MiB: node %.0f, sandboxes %.0f; on disk %.0f\n", state, (node+sandboxes)/(1<<20), node/(1<<20), sandboxes/(1<<20), n.Files()/(1<<20))
+		fmt.Printf("%-40s %8d MiB: node %d, sandboxes %d; on disk %d\n", state, (node+sandboxes)>>20, node>>20, sandboxes>>20, n.DataSize()>>20)
 	}
 	show("memory with one module")
 	for _, step := range []struct {
 		name string
-		do   func(context.Context, *onenode.Node, int) error
+		do   func(context.Context, *windrow.Client, int) error
 	}{{"upload", upload}, {"first task", run}, {"second task", run}} {
 		took := make([]time.Duration, count)
 		for i := range took {
 			begun := time.Now()
-			if err := step.do(ctx, n, i+1); err != nil {
+			if err := step.do(ctx, c, i+1); err != nil {
 				return fmt.Errorf("%s of module %d: %w", step.name, i+1, err)
 			}
 			took[i] = time.Since(begun)
@@ -87,7 +91,7 @@ func measure(ctx context.Context, bin string, count int) error {
 
 func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
 
-func upload(ctx context.Context, n *onenode.Node, number int) error {
+func upload(ctx context.Context, c *windrow.Client, number int) error {
 	dir, err := os.MkdirTemp("", "windrow-bench-module-")
 	if err != nil {
 		return err
@@ -101,12 +105,12 @@ func upload(ctx context.Context, n *onenode.Node, number int) error {
 	if err := source.Write(&b, source.Manifest{Language: "python", Entry: "shop"}, map[string]string{"shop.py": file}); err != nil {
 		return err
 	}
-	_, _, err = n.Client.Modules.Push(ctx, fmt.Sprintf("shop%d", number), &b)
+	_, _, err = c.Modules.Push(ctx, fmt.Sprintf("shop%d", number), &b)
 	return err
 }
 
-func run(ctx context.Context, n *onenode.Node, number int) error {
-	t, err := n.Client.Tasks.SubmitWait(ctx, wire.Call{Task: fmt.Sprintf("shop%d.price", number), Args: windrow.JSON([]any{"item-7", 3})})
+func run(ctx context.Context, c *windrow.Client, number int) error {
+	t, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: fmt.Sprintf("shop%d.price", number), Args: windrow.JSON([]any{"item-7", 3})})
 	if err == nil && t.State != "success" {
 		err = fmt.Errorf("it ended as %s: %+v", t.State, t.Error)
 	}

@@ -1,17 +1,17 @@
 //go:build linux
 
-// Command endtoend measures the whole path of a task with real processes: HTTP,
+// Package endtoend measures the whole path of a task with real processes: HTTP,
 // log, state machine, sandbox and back. It prints a table of medians and
 // ranges.
 //
-//	go run ./test/bench/endtoend                 all except those that must be named
-//	go run ./test/bench/endtoend -only idle,fsync -rounds 9
-//	go run ./test/bench/endtoend -only million
-//	go run ./test/bench/endtoend -only finished
-//	go run ./test/bench/endtoend -only later,fair,rates,keys
-//	go run ./test/bench/endtoend -only traces
-//	go run ./test/bench/endtoend -base OTHER     alternates with another build of windrowd
-package main
+//	make bench-endtoend                 all except those that must be named
+//	make bench-endtoend BENCHFLAGS='-only idle,fsync -rounds 9'
+//	make bench-endtoend BENCHFLAGS='-only million'
+//	make bench-endtoend BENCHFLAGS='-only finished'
+//	make bench-endtoend BENCHFLAGS='-only later,fair,rates,keys'
+//	make bench-endtoend BENCHFLAGS='-only traces'
+//	make bench-compare BASE=COMMIT      alternates with another build of windrowd
+package endtoend
 
 import (
 	"context"
@@ -20,9 +20,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"testing"
 	"time"
-
-	"github.com/windrow-dev/windrow/test/bench/onenode"
 )
 
 // measure is a measurement, which adds one or more rows to the table.
@@ -63,25 +62,33 @@ var measures = []measure{
 	{name: "traces", aim: "–", run: traces, seldom: true},
 }
 
-func main() {
-	rounds := flag.Int("rounds", 5, "rounds of each measure")
-	only := flag.String("only", "", "measures to take, comma-separated; empty is all but the seldom ones")
-	tasks := flag.Int("tasks", 1_000_000, "tasks of the measure finished, in steps of 10,000")
-	bin := flag.String("bin", "bin/windrowd", "the node to measure")
-	base := flag.String("base", "", "another windrowd to compare with, in turns")
-	flag.Parse()
-	onenode.Main("endtoend", func(ctx context.Context) error {
-		b := &bench{bin: *bin, tasks: *tasks, figures: map[string]*figure{}}
-		defer b.close()
-		if *base != "" {
-			return b.compare(ctx, *rounds, *only, *base)
-		}
-		return b.all(ctx, *rounds, *only)
-	})
+var (
+	binFlag    = flag.String("bin", "", "absolute path of the windrowd to measure; without it, nothing is measured")
+	roundsFlag = flag.Int("rounds", 5, "rounds of each measure")
+	onlyFlag   = flag.String("only", "", "measures to take, comma-separated; empty is all but the seldom ones")
+	tasksFlag  = flag.Int("tasks", 1_000_000, "tasks of the measure finished, in steps of 10,000")
+	baseFlag   = flag.String("base", "", "another windrowd to compare with, in turns")
+)
+
+func TestEndToEnd(t *testing.T) {
+	if *binFlag == "" {
+		t.Skip("run make bench-endtoend")
+	}
+	b := &bench{t: t, bin: *binFlag, tasks: *tasksFlag, figures: map[string]*figure{}}
+	var err error
+	if *baseFlag != "" {
+		err = b.compare(t.Context(), *roundsFlag, *onlyFlag, *baseFlag)
+	} else {
+		err = b.all(t.Context(), *roundsFlag, *onlyFlag)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // bench collects the values and owns the processes.
 type bench struct {
+	t       *testing.T
 	bin     string
 	tasks   int
 	aim     string
@@ -147,9 +154,14 @@ func (b *bench) table() {
 	}
 }
 
+// close frees the memory and disk space of a round, and shows the warnings of its nodes.
 func (b *bench) close() {
 	for _, n := range b.nodes {
-		n.remove()
+		if n.Running() {
+			n.Kill()
+		}
+		fmt.Fprint(os.Stderr, n.Log())
+		_ = os.RemoveAll(n.Dir)
 	}
 	b.nodes = nil
 }

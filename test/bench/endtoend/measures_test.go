@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package endtoend
 
 import (
 	"bytes"
@@ -70,7 +70,7 @@ func startToFirst(ctx context.Context, b *bench) error {
 	if err := n.send("POST", "/v1/tasks?wait=30s", "application/json", []byte(call)); err != nil {
 		return err
 	}
-	n.kill()
+	n.Kill()
 	begun := time.Now()
 	if err := n.start(ctx); err != nil {
 		return err
@@ -254,7 +254,7 @@ func failover(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	all[0].kill()
+	all[0].Kill()
 	begun := time.Now()
 	for time.Since(begun) < 30*time.Second {
 		if err = all[1].send("POST", "/v1/tasks", "application/json", []byte(call)); err == nil {
@@ -297,7 +297,7 @@ func millionOf(ctx context.Context, b *bench, payload int) error {
 	b.note(named("submit rate"), count/time.Since(begun).Seconds(), "/s")
 	b.note(named("memory beyond the idle node's"), n.rss()-before, "MiB")
 	b.note(named("data folder"), n.disk(), "MiB")
-	n.kill()
+	n.Kill()
 	begun = time.Now()
 	if err := n.start(ctx); err != nil {
 		return err

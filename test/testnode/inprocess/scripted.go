@@ -1,4 +1,4 @@
-package nodetest
+package inprocess
 
 import (
 	"bytes"
@@ -28,7 +28,7 @@ func (n *Node) UseScript(script Script) *Node {
 }
 
 // manifestSection names the section in which Module stores a manifest.
-const manifestSection = "nodetest-manifest"
+const manifestSection = "inprocess-manifest"
 
 // Module returns a reactor for a node with UseScript. members are those of its manifest, such as
 // "tasks":[{"name":"load"}].
