@@ -66,7 +66,10 @@ func newCall(cmds [][]byte) (*call, error) {
 }
 
 func (c *call) end(results []command.Result, index, term uint64, err error) {
-	c.results, c.index, c.term, c.err = results, index, term, err
+	c.results = results
+	c.index = index
+	c.term = term
+	c.err = err
 	c.done <- struct{}{}
 }
 

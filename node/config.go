@@ -140,7 +140,9 @@ func (c *Config) Check() error {
 	if _, err := auth.ParseSum(c.AdminTokenHash); c.AdminTokenHash != "" && err != nil {
 		fault("--admin-token-hash: %w", err)
 	}
-	if given := c.TLSCert != "" || c.TLSKey != "" || c.TLSCA != ""; given && (c.TLSCert == "" || c.TLSKey == "" || c.TLSCA == "") {
+	someTLS := c.TLSCert != "" || c.TLSKey != "" || c.TLSCA != ""
+	allTLS := c.TLSCert != "" && c.TLSKey != "" && c.TLSCA != ""
+	if someTLS && !allTLS {
 		fault("set all or none of --tls-cert, --tls-key and --tls-ca")
 	}
 	if _, err := tracing.TracesURL(c.OTLPEndpoint); c.OTLPEndpoint != "" && err != nil {

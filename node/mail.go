@@ -92,7 +92,10 @@ func (d eventDetails) ofTask(e *outbox.Event) (a webhook.EventDetails) {
 		a.Arguments = calltext.Short(&p, d.submitter.Parameters(&v.Spec))
 	}
 	if n, ok, _ := d.state.NodeOf(v.ID); ok {
-		a.Run, a.Workflow, a.Step, a.LogicalDate = n.Run, n.Workflow, n.Node, n.LogicalDate
+		a.Run = n.Run
+		a.Workflow = n.Workflow
+		a.Step = n.Node
+		a.LogicalDate = n.LogicalDate
 	}
 	if run, ok, _ := d.state.Run(e.Namespace, v.Run); ok && run.Parent.Run() == a.Run {
 		items, _ := d.state.ItemTasks(e.Namespace, run.Parent)

@@ -123,10 +123,18 @@ type FailureFilter struct {
 
 // Takes reports whether a failure matches, except for its labels and its retry.
 func (f *FailureFilter) Takes(x *FailedTask) bool {
-	return x.Namespace == f.Namespace && (f.Runs || !x.IsRun()) &&
-		(f.Task == "" || x.IsNamed(f.Task)) && (f.Queue == "" || x.Queue == f.Queue) &&
-		(f.Since == 0 || x.At >= f.Since) && (f.Until == 0 || x.At < f.Until) && (f.Type == "" || x.Type == f.Type) &&
-		(f.Text == "" || ContainsFold(x.Message, f.Text) || ContainsFold(x.Type, f.Text)) && (f.Cause == "" || x.Cause() == f.Cause)
+	switch {
+	case x.Namespace != f.Namespace,
+		!f.Runs && x.IsRun(),
+		f.Task != "" && !x.IsNamed(f.Task),
+		f.Queue != "" && x.Queue != f.Queue,
+		f.Since != 0 && x.At < f.Since,
+		f.Until != 0 && x.At >= f.Until,
+		f.Type != "" && x.Type != f.Type,
+		f.Text != "" && !ContainsFold(x.Message, f.Text) && !ContainsFold(x.Type, f.Text):
+		return false
+	}
+	return f.Cause == "" || x.Cause() == f.Cause
 }
 
 // ContainsFold reports whether a text contains a part, whatever the case of its letters.

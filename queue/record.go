@@ -34,5 +34,12 @@ func (o *Outcome) Waits() bool { return o.OK && o.Record != nil && o.Defer != ni
 
 // Fail turns a successful attempt into a failed one, none of whose requests take effect.
 func (o *Outcome) Fail(e *Error) {
-	o.OK, o.Error, o.Result, o.Blob, o.Children, o.Defer, o.State, o.Record = false, e, nil, "", nil, nil, nil, nil
+	o.OK = false
+	o.Error = e
+	o.Result = nil
+	o.Blob = ""
+	o.Children = nil
+	o.Defer = nil
+	o.State = nil
+	o.Record = nil
 }

@@ -147,9 +147,9 @@ func (v *View) Duration(now int64) int64 {
 
 // Contains reports whether the name, the error or the id of a task contains a text.
 func (v *View) Contains(text string) bool {
-	return ContainsFold(v.Spec.Name(), text) || Finds(text, v.Shadow) ||
-		v.Error != nil && (Finds(text, v.Error.Message) || ContainsFold(v.Error.Type, text)) ||
-		v.ID.IsShort(text)
+	inName := ContainsFold(v.Spec.Name(), text) || Finds(text, v.Shadow)
+	inError := v.Error != nil && (Finds(text, v.Error.Message) || ContainsFold(v.Error.Type, text))
+	return inName || inError || v.ID.IsShort(text)
 }
 
 // QueueView is the state of a queue.

@@ -295,9 +295,10 @@ func isHopeless(err error) bool {
 		record  tls.RecordHeaderError
 		dns     *net.DNSError
 	)
-	return errors.As(err, &verify) || errors.As(err, &unknown) || errors.As(err, &host) ||
-		errors.As(err, &record) || errors.Is(err, http.ErrSchemeMismatch) ||
-		errors.As(err, &dns) && dns.IsNotFound
+	badCertificate := errors.As(err, &verify) || errors.As(err, &unknown) || errors.As(err, &host)
+	wrongScheme := errors.As(err, &record) || errors.Is(err, http.ErrSchemeMismatch)
+	unknownHost := errors.As(err, &dns) && dns.IsNotFound
+	return badCertificate || wrongScheme || unknownHost
 }
 
 // trim removes the method and URL from an error. Callers name the servers

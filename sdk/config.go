@@ -107,7 +107,9 @@ func serverURL(s string, secure bool) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("server address %q: %w", s, err)
 	}
-	if u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasExtras := u.RawQuery != "" || u.Fragment != "" || u.User != nil
+	if !isHTTP || u.Host == "" || hasExtras {
 		return "", fmt.Errorf("server address %q: use http://HOST:PORT or https://HOST:PORT", s)
 	}
 	return strings.TrimRight(u.Scheme+"://"+u.Host+u.EscapedPath(), "/"), nil

@@ -152,7 +152,9 @@ func (b *Builder) Add(n *Node) error {
 	if len(g.ups)+len(n.Ups) > MaxEdges {
 		return fmt.Errorf("%w: nodes wait for each other more than %d times", ErrGraph, MaxEdges)
 	}
-	if (n.From != NoNode && n.From >= at) || int(n.Listed) > len(n.Ups) || n.First > at || n.Kind > Join || n.Rule > DeadlineMissed || n.InputMode > InputCall {
+	pointsForward := (n.From != NoNode && n.From >= at) || n.First > at
+	unknownConstant := n.Kind > Join || n.Rule > DeadlineMissed || n.InputMode > InputCall
+	if pointsForward || unknownConstant || int(n.Listed) > len(n.Ups) {
 		return fmt.Errorf("%w: node %d", ErrGraph, at)
 	}
 	for i, u := range n.Ups {

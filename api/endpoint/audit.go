@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gofiber/fiber/v2"
+
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -85,7 +86,11 @@ func (a *Audit) record(req *Request, err error) {
 	if !refused && !req.endpoint.has(Writes|Audited) || err != nil && !refused && e.Code != wire.CodeUnknownOutcome {
 		return // nothing has changed
 	}
-	e.Token, e.TokenID, e.Person, e.Namespace, e.Detail = req.Access.Name, req.Access.ID, req.Access.Person, req.Namespace, req.AuditDetail
+	e.Token = req.Access.Name
+	e.TokenID = req.Access.ID
+	e.Person = req.Access.Person
+	e.Namespace = req.Namespace
+	e.Detail = req.AuditDetail
 	if req.path.kind == "namespace" {
 		e.Namespace = req.Param("name")
 	}
@@ -146,7 +151,12 @@ func (a *Audit) admit(share auditShare, e *wire.AuditEntry, route string, freque
 		frequent, k.from, first.From = true, "", ""
 	}
 	if h.kinds[k] == nil && h.entries >= 3*maxAuditEntries {
-		k.token, k.namespace, first.Token, first.TokenID, first.Person, first.Namespace = "", "", "", "", false, ""
+		k.token = ""
+		k.namespace = ""
+		first.Token = ""
+		first.TokenID = ""
+		first.Person = false
+		first.Namespace = ""
 	}
 	if n := h.kinds[k]; n != nil {
 		n.more++

@@ -47,9 +47,13 @@ func (h *Handlers) listAudit(req *endpoint.Request) (err error) {
 		if bad = json.Unmarshal(text, &e); bad != nil {
 			return false
 		}
-		if at := e.At.UnixNano(); f.since != 0 && at < f.since {
+		at := e.At.UnixNano()
+		if f.since != 0 && at < f.since {
 			return false
-		} else if (f.until == 0 || at < f.until) && f.takes(text) && (req.SeesAll() || e.Namespace != "" && req.Sees(e.Namespace)) {
+		}
+		inPeriod := f.until == 0 || at < f.until
+		visible := req.SeesAll() || e.Namespace != "" && req.Sees(e.Namespace)
+		if inPeriod && visible && f.takes(text) {
 			items = append(items, wire.AuditRecord{Number: number, Hash: hex.EncodeToString(hash), Entry: bytes.Clone(text)})
 		}
 		return true

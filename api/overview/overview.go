@@ -128,7 +128,10 @@ func addFailure(groups map[string]*wire.FailureGroup, x *queue.FailedTask) {
 	if at.After(g.LastAt.Time) {
 		g.LastAt, g.TaskID, g.Error = at, x.ID.String(), &wire.Error{Type: x.Type, Message: x.Message}
 		if x.IsRun() {
-			g.Task, g.TaskID, g.Workflow, g.RunID = "", "", x.Name, x.ID.String()
+			g.Task = ""
+			g.TaskID = ""
+			g.Workflow = x.Name
+			g.RunID = x.ID.String()
 		}
 	}
 }
@@ -144,7 +147,10 @@ func (h *Handlers) addNode(namespace string, g *wire.FailureGroup) error {
 	}
 	n, ok, err := h.backend.NodeOf(id)
 	if ok {
-		g.Workflow, g.Node, g.RunID, g.LogicalDate = n.Workflow, n.Node, n.Run.String(), endpoint.TimeAt(n.LogicalDate)
+		g.Workflow = n.Workflow
+		g.Node = n.Node
+		g.RunID = n.Run.String()
+		g.LogicalDate = endpoint.TimeAt(n.LogicalDate)
 		g.Timezone = endpoint.Timezone(h.backend, namespace, n.Workflow)
 	}
 	return err

@@ -135,7 +135,12 @@ func (h *Handlers) signalRun(req *endpoint.Request) error {
 	}
 	if !slices.ContainsFunc(v.Nodes, func(n workflow.NodeStatus) bool {
 		var l dag.NodeLogic
-		return json.Unmarshal(n.Logic, &l) == nil && (l.Answer != nil && l.Answer.Signal == name || l.Poll != nil && l.Poll.Event == name)
+		if json.Unmarshal(n.Logic, &l) != nil {
+			return false
+		}
+		awaitsAnswer := l.Answer != nil && l.Answer.Signal == name
+		awaitsEvent := l.Poll != nil && l.Poll.Event == name
+		return awaitsAnswer || awaitsEvent
 	}) {
 		_, err := h.Find(req.Namespace, req.ID)
 		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: check the name. "+

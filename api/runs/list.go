@@ -35,7 +35,9 @@ func (h *Handlers) listRuns(req *endpoint.Request) error {
 		if err != nil {
 			return err
 		}
-		if v := &items[i]; withCode && v.Workflow != "" && (v.State.Final() || len(v.Clears) > 0) && v.Tasks <= wire.MaxRunTasks {
+		v := &items[i]
+		endedOrCleared := v.State.Final() || len(v.Clears) > 0
+		if withCode && v.Workflow != "" && endedOrCleared && v.Tasks <= wire.MaxRunTasks {
 			nodes, _, unread := h.backend.RunTasks(v.Namespace, v.ID, 0, wire.MaxRunTasks)
 			page[i].Rejected = rejectedSteps(nodes)
 			page[i].Modules, err = codeOfSteps(h.backend, v, nodes)

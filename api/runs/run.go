@@ -28,7 +28,10 @@ func View(v *workflow.View) wire.Run {
 	}
 	var m submit.RunMeta
 	if json.Unmarshal(v.Meta, &m) == nil {
-		r.Labels, r.Calls, r.Schedule, r.Tick = m.Labels, m.Calls, m.Schedule, m.Tick
+		r.Labels = m.Labels
+		r.Calls = m.Calls
+		r.Schedule = m.Schedule
+		r.Tick = m.Tick
 		r.TraceID = tracing.FromHeaders(m.Trace).TraceID()
 	}
 	if !v.Cause.IsZero() {

@@ -93,7 +93,10 @@ func (h *Handlers) save(req *endpoint.Request, d *wire.ScheduleDefinition, p *su
 // it.
 func (h *Handlers) sendDry(req *endpoint.Request, namespace, name string, p *submit.Schedule) error {
 	v, _ := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
-	v.Name, v.Body, v.Version, v.CreatedAt = name, p.Body, 0, 0
+	v.Name = name
+	v.Body = p.Body
+	v.Version = 0
+	v.CreatedAt = 0
 	v.Next = p.Next(v.LastTick)
 	out := View(&v)
 	return req.Send(http.StatusOK, &out)

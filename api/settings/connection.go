@@ -161,8 +161,10 @@ func movedFrom(old, body *command.Connection) string {
 
 // keeps reports whether a change leaves some of the old secrets unchanged.
 func keeps(ask *wire.ConnectionSettings, old *command.Connection) bool {
-	if old.Password && (ask.Password == nil || *ask.Password == wire.Masked) || old.Token && (ask.Token == nil || *ask.Token == wire.Masked) ||
-		len(old.Headers) > 0 && ask.Headers == nil {
+	keepsPassword := old.Password && (ask.Password == nil || *ask.Password == wire.Masked)
+	keepsToken := old.Token && (ask.Token == nil || *ask.Token == wire.Masked)
+	keepsHeaders := len(old.Headers) > 0 && ask.Headers == nil
+	if keepsPassword || keepsToken || keepsHeaders {
 		return true
 	}
 	for _, v := range ask.Headers {

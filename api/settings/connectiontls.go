@@ -26,7 +26,10 @@ var certificateSettings = []string{"ca", "client_cert", "token_ca"}
 func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
 	var text string
 	mode, modes := c.TLSSetting(), tlsModesOf(c.Type)
-	if raw := extra["tls"]; raw != nil && (c.Extra["tls"] == nil || json.Unmarshal(raw, &text) != nil) || mode != "" && !slices.Contains(modes, mode) {
+	raw := extra["tls"]
+	malformed := raw != nil && (c.Extra["tls"] == nil || json.Unmarshal(raw, &text) != nil)
+	unsupported := mode != "" && !slices.Contains(modes, mode)
+	if malformed || unsupported {
 		return endpoint.FieldError("extra.tls", fmt.Sprintf("this mode of TLS, or of sslmode, is not available for type %s: use one of %s", c.Type,
 			strings.Join(modes, ", ")))
 	}

@@ -90,7 +90,8 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 		return endpoint.FieldError(field, "must be a URL, such as https://minio.example.com:9000")
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || strings.ContainsAny(text, "?#@") {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || strings.ContainsAny(text, "?#@") {
 		return endpoint.FieldError(field, "must be a URL without a path and a password, such as https://minio.example.com:9000")
 	}
 	return h.CheckReachable(field, text)

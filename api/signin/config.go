@@ -69,7 +69,12 @@ func (c *Config) Check() error {
 
 func isWebURL(text string) bool {
 	u, err := url.Parse(text)
-	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.RawQuery == "" && u.Fragment == "" && u.User == nil
+	if err != nil {
+		return false
+	}
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	hasExtras := u.RawQuery != "" || u.Fragment != "" || u.User != nil
+	return isHTTP && u.Host != "" && !hasExtras
 }
 
 // secure reports whether browsers reach this node over TLS.

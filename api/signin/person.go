@@ -84,7 +84,9 @@ const googleIssuer = "https://accounts.google.com"
 // the address. It manages only its own domains, and those of organizations, which are in the claim hd.
 func (c *Config) isCurrent(email string, all claims) bool {
 	_, domain, _ := strings.Cut(lowerASCII(email), "@")
-	return c.Issuer != googleIssuer || domain == "gmail.com" || domain == "googlemail.com" || domain != "" && domain == lowerASCII(all.text("hd"))
+	isGmail := domain == "gmail.com" || domain == "googlemail.com"
+	isHosted := domain != "" && domain == lowerASCII(all.text("hd"))
+	return c.Issuer != googleIssuer || isGmail || isHosted
 }
 
 // checkEmail returns an error if the e-mail address does not prove who the person is.

@@ -90,9 +90,13 @@ func eventsOf(req *endpoint.Request) (f eventFilter, err error) {
 }
 
 func (f *eventFilter) takes(e *Event, kind string) bool {
-	if e.Namespace != f.namespace || !f.task.IsZero() && e.TaskID != f.task || !f.run.IsZero() && e.RunID != f.run || f.name != "" &&
-		(e.Task != f.name && e.Task != f.name+"."+queue.MainTask || e.Schedule != "") ||
-		f.queue != "" && e.Queue != f.queue {
+	hasName := e.Task == f.name || e.Task == f.name+"."+queue.MainTask
+	switch {
+	case e.Namespace != f.namespace,
+		!f.task.IsZero() && e.TaskID != f.task,
+		!f.run.IsZero() && e.RunID != f.run,
+		f.name != "" && (!hasName || e.Schedule != ""),
+		f.queue != "" && e.Queue != f.queue:
 		return false
 	}
 	if len(f.types) == 0 {
@@ -188,7 +192,11 @@ func (o *eventStream) send(e *Event) error {
 		state, _ := workflow.EventOf(e.To)
 		out.Kind, out.State = e.Task, state.String()
 	default:
-		out.TaskID, out.Task, out.Queue, out.State, out.Attempt = e.TaskID.String(), e.Task, e.Queue, e.To.String(), e.Attempt
+		out.TaskID = e.TaskID.String()
+		out.Task = e.Task
+		out.Queue = e.Queue
+		out.State = e.To.String()
+		out.Attempt = e.Attempt
 		out.Shadow, out.Subject = e.Shadow, e.Subject
 	}
 	data, err := json.Marshal(out)

@@ -89,7 +89,10 @@ func (d *decider) startMap(ctx context.Context, v *queue.View, s *decide.MapRun,
 func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.WorkflowRuns, h *command.Suspend) (*queue.Error, error) {
 	size := 0
 	meta := q.Run.Meta
-	meta.Workflow, meta.Type, meta.Parent, meta.Schedule = s.Workflow, "child", v.ID.String(), ""
+	meta.Workflow = s.Workflow
+	meta.Type = "child"
+	meta.Parent = v.ID.String()
+	meta.Schedule = ""
 	d.ownInterval(v.Spec.Namespace, &meta)
 	version := cmp.Or(s.Version, d.cfg.Machine.RunVersions(v.ID).Of(command.KindWorkflow, s.Workflow))
 	all, failed, err := d.cfg.Submitter.ChildParams(v.Spec.Namespace, s.Workflow, version, s.Params)

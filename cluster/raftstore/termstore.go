@@ -65,10 +65,14 @@ func (s *Terms) Err() error {
 func (s *Terms) awaitSpace(err error, save func() error) error {
 	for pause := minTermPause; ; pause = min(2*pause, maxTermPause) {
 		why := fmt.Errorf("save Raft's term: %w", err) // of its own, because Health reads it later
-		if first := s.err.Swap(&why) == nil; !isFull(err) {
+		first := s.err.Swap(&why) == nil
+		if isFull(err) {
+			s.Full()
+			if first {
+				s.Log.Error("disk is full: this server neither votes nor leads until there is space", "error", why)
+			}
+		} else {
 			s.Fail(why)
-		} else if s.Full(); first {
-			s.Log.Error("disk is full: this server neither votes nor leads until there is space", "error", why)
 		}
 		select {
 		case <-s.Ctx.Done():

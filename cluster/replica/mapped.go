@@ -103,8 +103,13 @@ func (r reader) resultTask(run queue.ID, g state.RunGraph, node uint32) (queue.I
 // earlier one. A map that was marked while it waited has no decision state.
 func (r reader) isMarkedMap(id queue.ID) (bool, error) {
 	v, _, _, err := r.find(id)
-	if err != nil || !v.Spec.IsNode() || v.Spec.Task != "map" || v.StartedAt != 0 || v.State != queue.Success && v.State != queue.Failure {
+	if err != nil {
 		return false, err
+	}
+	isMap := v.Spec.IsNode() && v.Spec.Task == "map"
+	endedWithoutStart := v.StartedAt == 0 && (v.State == queue.Success || v.State == queue.Failure)
+	if !isMap || !endedWithoutStart {
+		return false, nil
 	}
 	raw, err := r.get(keys.DecisionState(id))
 	if raw == nil || err != nil {

@@ -125,12 +125,19 @@ func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, 
 }
 
 func takesRun(f *workflow.Filter, v *workflow.View, now int64) bool {
-	return v.Namespace == f.Namespace && (f.Kind == "" || v.Kind == f.Kind) && (f.Workflow == "" || v.Workflow == f.Workflow) &&
-		(!f.TopLevel || v.Parent.IsZero()) && (!f.NoItems || v.Kind != command.KindItems) &&
-		(f.Before.IsZero() || v.ID.Compare(f.Before) < 0) &&
-		(f.Since == 0 || v.CreatedAt >= f.Since) && (f.Until == 0 || v.CreatedAt < f.Until) &&
-		(v.RemovedAt == 0 || v.RemovedAt > now) &&
-		(len(f.States) == 0 || slices.Contains(f.States, v.State))
+	switch {
+	case v.Namespace != f.Namespace,
+		f.Kind != "" && v.Kind != f.Kind,
+		f.Workflow != "" && v.Workflow != f.Workflow,
+		f.TopLevel && !v.Parent.IsZero(),
+		f.NoItems && v.Kind == command.KindItems,
+		!f.Before.IsZero() && v.ID.Compare(f.Before) >= 0,
+		f.Since != 0 && v.CreatedAt < f.Since,
+		f.Until != 0 && v.CreatedAt >= f.Until,
+		v.RemovedAt != 0 && v.RemovedAt <= now:
+		return false
+	}
+	return len(f.States) == 0 || slices.Contains(f.States, v.State)
 }
 
 // RunTasks returns the tasks of a run's nodes in the order of the graph,
@@ -198,7 +205,10 @@ func (r reader) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32) (
 	if end, cause, err := r.nodeEnd(run.ID, node); err != nil {
 		return out, err
 	} else if end != 0 { // a map that did not run
-		out.Task.State, out.Task.WaitsFor, out.Task.Error, out.Task.Cause = end, "", state.NotRun(end, cause), cause
+		out.Task.State = end
+		out.Task.WaitsFor = ""
+		out.Task.Error = state.NotRun(end, cause)
+		out.Task.Cause = cause
 		r.explain(&out.Task)
 		return out, nil
 	}

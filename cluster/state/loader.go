@@ -219,7 +219,10 @@ func (ld *loader) loadMachine(v []byte) error {
 		return fmt.Errorf("the data was written by version %d of the state machine, but this program supports up to %d: upgrade it",
 			record.Version, ld.max.version)
 	}
-	ld.version, ld.seq, ld.jobs, ld.sum = record.Version, record.Seq, record.Jobs, record.Checksum
+	ld.version = record.Version
+	ld.seq = record.Seq
+	ld.jobs = record.Jobs
+	ld.sum = record.Checksum
 	ld.entry.Now = record.Now
 	ld.queues.matching.Virtual = record.Virtual
 	ld.sessions.stopping = stopping{order: record.StopOrder, next: record.StopNext}
@@ -320,7 +323,12 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 	if live.Timer {
 		t.timerPos = 0
 	}
-	t.Owner, t.Seq, t.Where, t.By, t.From, t.size = t, live.Seq, live.Where, live.By, live.From, live.Size
+	t.Owner = t
+	t.Seq = live.Seq
+	t.Where = live.Where
+	t.By = live.By
+	t.From = live.From
+	t.size = live.Size
 	t.Rank, t.Long = rankOf(t), live.Long
 	if r.needsExtra() {
 		t.extra = &extra{

@@ -102,7 +102,12 @@ const stalledPause = 10e9
 
 // isolate records the isolation of an entry.
 func (m *Machine) isolate(index uint64, skip *Isolation) {
-	if skip == nil || len(skip.Commands)+len(skip.Tasks)+len(skip.Runs) == 0 && !skip.All && !skip.FollowUps && !skip.Jobs {
+	if skip == nil {
+		return
+	}
+	skipsItems := len(skip.Commands)+len(skip.Tasks)+len(skip.Runs) > 0
+	skipsPhases := skip.All || skip.FollowUps || skip.Jobs
+	if !skipsItems && !skipsPhases {
 		return
 	}
 	e := IsolatedEntry{Index: index, At: m.entry.Now, Isolation: *skip}

@@ -119,7 +119,10 @@ func (rd *documentReader) namespaceView(name string) command.NamespaceView {
 	v := command.NamespaceView{Name: name}
 	if d := rd.catalog.Get(catalog.Key{Kind: command.KindNamespace, Name: name}).Newest(); d != nil {
 		set := command.NamespaceOf(d.Body)
-		v.Description, v.Limits, v.Access, v.Stopped = set.Description, set.Limits, set.Access, d.Attributes.Paused
+		v.Description = set.Description
+		v.Limits = set.Limits
+		v.Access = set.Access
+		v.Stopped = d.Attributes.Paused
 	}
 	s := rd.quotas.Of(name)
 	v.Used[command.QuotaTasks], v.Used[command.QuotaBytes] = s.Tasks, s.Bytes

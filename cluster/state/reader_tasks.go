@@ -452,7 +452,10 @@ func (rd *taskReader) Continuation(id queue.ID) (c Continuation) {
 	f := cmp.Or(t.continuation(), &continuation{})
 	c = Continuation{Namespace: t.spec.Namespace, Deferred: t.deferrals() > 0, Recorded: f.record.size > 0}
 	if w := f.wait; w != nil {
-		c.Waited, c.Runs, c.Open, c.Cancelled = true, w.runs, w.open, w.cancelled
+		c.Waited = true
+		c.Runs = w.runs
+		c.Open = w.open
+		c.Cancelled = w.cancelled
 		if i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return s.number == w.signal }); i >= 0 {
 			c.Signal, c.SignalKey = f.inbox[i].name, keys.Signal(id, w.signal)
 		}

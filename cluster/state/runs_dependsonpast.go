@@ -273,7 +273,10 @@ func (rt *runTable) loadPast(key, v []byte) error {
 	if err != nil {
 		return err
 	}
-	p.start, p.cleared, p.ended, p.alone = record.Start, record.Cleared, record.Ended, record.Alone
+	p.start = record.Start
+	p.cleared = record.Cleared
+	p.ended = record.Ended
+	p.alone = record.Alone
 	p.states = nodeStates{names: make([]string, len(record.Nodes)), is: make([]queue.State, len(record.Nodes))}
 	for i, n := range record.Nodes {
 		p.states.names[i], p.states.is[i] = n.Name, n.State

@@ -181,7 +181,9 @@ func (sc *schedules) fire(c *command.Fire) command.Result {
 		return sc.fireForAssets(s, c)
 	case s.doc.Version != c.Version || s.paused || s.next == 0 || s.next != c.Expected:
 		return *command.Refuse(command.CodeConflict, "no_tick_expected", c.Name)
-	case c.Next != 0 && c.Next <= s.next || c.Tick != 0 && (c.Tick < s.next || c.Next != 0 && c.Next <= c.Tick):
+	case c.Next != 0 && c.Next <= s.next, // the order must be s.next <= c.Tick < c.Next
+		c.Tick != 0 && c.Tick < s.next,
+		c.Tick != 0 && c.Next != 0 && c.Next <= c.Tick:
 		return *command.Refuse(command.CodeConflict, "ticks_out_of_order", c.Name)
 	}
 	sc.scheduleChanged(s)

@@ -429,7 +429,8 @@ func (ss *sessions) ancestor(id queue.ID) Ancestor {
 // and the items of a map or a loop those of their step.
 func (ss *sessions) runWithSharedFiles(t *task) *run {
 	r := ss.runTable.runOf(t)
-	for r != nil && r.workflow == nil && (r.kind == command.KindItems || t.spec.Module == queue.Builtin && t.spec.Task == "bash") {
+	isShell := func(t *task) bool { return t.spec.Module == queue.Builtin && t.spec.Task == "bash" }
+	for r != nil && r.workflow == nil && (r.kind == command.KindItems || isShell(t)) {
 		if t = ss.taskTable.byID[r.parent]; t == nil {
 			return nil
 		}

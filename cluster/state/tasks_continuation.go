@@ -148,7 +148,12 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 	if w := f.wait; o.OK && w != nil { // the function has received the answer for good
 		f.dropSignals(ts.ledger, t, func(s taskSignal) bool { return s.number == w.signal })
 		for _, id := range w.runs {
-			if h := ts.runTable.held[id]; h != nil && h.holder == t.id && !slices.Contains(w.open, id) && (!o.Waits() || !slices.Contains(o.Defer.Wait, id)) {
+			h := ts.runTable.held[id]
+			if h == nil || h.holder != t.id {
+				continue
+			}
+			awaitedAgain := o.Waits() && slices.Contains(o.Defer.Wait, id)
+			if !awaitedAgain && !slices.Contains(w.open, id) {
 				ts.runTable.release(h)
 			}
 		}
@@ -218,7 +223,12 @@ func (ts *tasks) answerCancelled(t *task) {
 // cancelOwnRuns cancels those of the runs that the task itself has started.
 func (ts *tasks) cancelOwnRuns(t *task, runs []queue.ID) {
 	for _, id := range runs {
-		if r := ts.runTable.byID[id]; r != nil && (r.parent == t.id || r.holder == t.id && t.lastWait() != nil && r.begun()) {
+		r := ts.runTable.byID[id]
+		if r == nil {
+			continue
+		}
+		heldAcrossWait := r.holder == t.id && t.lastWait() != nil && r.begun()
+		if r.parent == t.id || heldAcrossWait {
 			ts.runs.cancelChild(r, ts.runTable.runOf(t))
 		}
 	}

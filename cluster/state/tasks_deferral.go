@@ -226,7 +226,10 @@ func (ts *tasks) requestDecision(t *task) {
 	}
 	ts.queues.unlisten(t)
 	x.decision.decisions++
-	x.decision.suspended, x.decision.onTimeout, x.decision.open, x.decision.signal = true, nil, false, ""
+	x.decision.suspended = true
+	x.decision.onTimeout = nil
+	x.decision.open = false
+	x.decision.signal = ""
 	x.decision.request = ""
 	x.deferral = &deferral{decide: true}
 	t.setDeferred()
@@ -256,7 +259,10 @@ func (ts *tasks) endNode(t *task, o *queue.Outcome) { ts.endNodeBy(t, o, "") }
 func (ts *tasks) endNodeBy(t *task, o *queue.Outcome, worker string) {
 	ts.dropDeferral(t)
 	if ran := t.extra.decision.ran; ran != nil {
-		o.Usage, o.LogLen, o.Started, o.Finished = ran.Usage, ran.LogLen, ran.Started, ran.Finished
+		o.Usage = ran.Usage
+		o.LogLen = ran.LogLen
+		o.Started = ran.Started
+		o.Finished = ran.Finished
 		worker = t.extra.worker
 		ts.entry.Delete(keys.Result(t.id))
 	}

@@ -179,7 +179,10 @@ func faultOf(fault string, d *command.Document) *queue.Error {
 func (r *run) workflowView(v *workflow.View) {
 	f := r.workflow
 	v.Workflow, v.Version, v.Backfill = f.doc.Name, f.doc.Version, f.runQueue.backfill
-	v.LogicalDate, v.BeganAt, v.GraphID, v.Clears = f.logical, f.began, r.plan.id, f.clears
+	v.LogicalDate = f.logical
+	v.BeganAt = f.began
+	v.GraphID = r.plan.id
+	v.Clears = f.clears
 	if r.progress == nil || f.again {
 		v.State = workflow.Queued
 		return

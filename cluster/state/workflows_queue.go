@@ -151,7 +151,8 @@ func (ws *workflows) updateRunQueue(l *runQueue) {
 // runQueueUnused reports whether a run queue can be deleted: it is empty, and
 // belongs to a backfill or to a deleted workflow.
 func (ws *workflows) runQueueUnused(l *runQueue) bool {
-	return len(l.running) == 0 && l.waiting == 0 && l.cancelling.order == 0 && (l.backfill != "" || ws.workflowOf(l) == nil)
+	empty := len(l.running) == 0 && l.waiting == 0 && l.cancelling.order == 0
+	return empty && (l.backfill != "" || ws.workflowOf(l) == nil)
 }
 
 func (rt *runTable) dropRunQueue(l *runQueue) {

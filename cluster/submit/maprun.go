@@ -69,7 +69,10 @@ func (s *Submitter) mapRun(ctx context.Context, node *queue.View, labels []byte,
 		return nil, err
 	}
 	r := s.newRun(scope{namespace: node.Spec.Namespace, versions: m.Versions})
-	r.ID, r.kind, r.meta.Labels, r.meta.Trace = m.ID, canvas.Map, call.Labels, tracing.Of(ctx).Headers()
+	r.ID = m.ID
+	r.kind = canvas.Map
+	r.meta.Labels = call.Labels
+	r.meta.Trace = tracing.Of(ctx).Headers()
 	leaf, err := r.addLeaf(ctx, &call, false, call.Labels, argsFromResult, m.Items)
 	if err != nil {
 		return nil, err

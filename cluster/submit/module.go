@@ -218,7 +218,11 @@ func ReadModule(d *command.Document) (wire.Module, error) {
 	if err := json.Unmarshal(d.Body, &m); err != nil {
 		return m, fmt.Errorf("read document of module %s version %d: %w", d.Name, d.Version, err)
 	}
-	m.Name, m.Version, m.Digest, m.InUseBy, m.CreatedAt = d.Name, d.Version, d.Digest, d.Live, wire.At(d.CreatedAt)
+	m.Name = d.Name
+	m.Version = d.Version
+	m.Digest = d.Digest
+	m.InUseBy = d.Live
+	m.CreatedAt = wire.At(d.CreatedAt)
 	if m.Tasks == nil {
 		m.Tasks = []wire.ModuleTask{}
 	}

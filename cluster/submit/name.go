@@ -72,7 +72,10 @@ func IsTaskName(s string) bool {
 
 // IsName reports whether s can be the name of any other object, such as a queue.
 func IsName(s string) bool {
-	if s == "" || len(s) > 128 || !lower(s[0]) && !upper(s[0]) && !digit(s[0]) && s[0] != '_' {
+	if s == "" || len(s) > 128 {
+		return false
+	}
+	if first := s[0]; !lower(first) && !upper(first) && !digit(first) && first != '_' {
 		return false
 	}
 	for i := 1; i < len(s); i++ {

@@ -185,7 +185,8 @@ func (b *submission) applyDefaults(ctx context.Context, c *wire.Call, complete b
 			return err
 		}
 	}
-	if b.defaults != nil && complete && (c.Input == nil || c.Args == nil && c.Kwargs == nil) { // otherwise payloadOf returns an error
+	mixesInputs := c.Input != nil && (c.Args != nil || c.Kwargs != nil) // payloadOf rejects this
+	if b.defaults != nil && complete && !mixesInputs {
 		if err := b.submitter.checkArguments(ctx, b.defaults, c); err != nil {
 			return err
 		}

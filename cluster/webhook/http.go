@@ -92,7 +92,11 @@ func NewWebhookBody(p *Delivery) ([]byte, error) {
 		state, _ := workflow.EventOf(e.To)
 		l.Kind, l.State = e.Task, state.String()
 	default:
-		l.TaskID, l.Task, l.Queue, l.State, l.Attempt = e.ID.String(), e.Task, e.Queue, e.To.String(), e.Attempt
+		l.TaskID = e.ID.String()
+		l.Task = e.Task
+		l.Queue = e.Queue
+		l.State = e.To.String()
+		l.Attempt = e.Attempt
 		l.Subject = e.Subject
 	}
 	return json.Marshal(l)

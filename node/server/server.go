@@ -43,7 +43,10 @@ func New(cfg Config) *Server { return &Server{Config: cfg, State: State{cfg.Repl
 // Start starts Raft, and answers other nodes from then on. It sets the fields of cfg that depend
 // on the server's parts. The caller must shut down the result.
 func (s *Server) Start(cfg cluster.Config) (_ *cluster.Node, err error) {
-	cfg.Net, cfg.StateMachine, cfg.Log, cfg.Check = s.Net, s.State.Replica, s.Log, s.check
+	cfg.Net = s.Net
+	cfg.StateMachine = s.State.Replica
+	cfg.Log = s.Log
+	cfg.Check = s.check
 	cfg.Version, cfg.Running = state.Version, func() uint32 { return s.Machine().Version() }
 	cfg.Ready = func() bool { return len(s.MissingBlobs()) == 0 }
 	cfg.NoSpace = func() { s.Store().ReleaseReserve() }

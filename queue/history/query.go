@@ -56,7 +56,9 @@ func (r *Result) Add(t *Table) {
 	q := r.query
 	at := t.Start - t.Start%q.Step
 	t.Each(func(n Name, c *Counts) {
-		if n.Namespace != q.Namespace || q.Queue != "" && n.Queue != q.Queue || q.Task != "" && n.Task != q.Task && !strings.HasPrefix(n.Task, q.Task+".") {
+		queueMatches := q.Queue == "" || n.Queue == q.Queue
+		taskMatches := q.Task == "" || n.Task == q.Task || strings.HasPrefix(n.Task, q.Task+".")
+		if n.Namespace != q.Namespace || !queueMatches || !taskMatches {
 			return
 		}
 		name := [...]string{"", n.Task, n.Queue}[q.By]

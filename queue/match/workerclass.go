@@ -123,10 +123,17 @@ func (c *WorkerClass) session(i *Item) *Session {
 	}
 	var found *Session
 	for _, s := range c.sessions.Items() { // order: the most slots, ties by id
-		if s.slots() > 0 && (found == nil || s.slots() > found.slots() ||
-			s.slots() == found.slots() && s.ID.Compare(found.ID) < 0) {
+		if s.slots() > 0 && (found == nil || s.preferredTo(found)) {
 			found = s
 		}
 	}
 	return found
+}
+
+// preferredTo orders sessions by their slots. The id breaks ties, so that all servers choose the same one.
+func (s *Session) preferredTo(other *Session) bool {
+	if s.slots() != other.slots() {
+		return s.slots() > other.slots()
+	}
+	return s.ID.Compare(other.ID) < 0
 }

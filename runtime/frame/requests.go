@@ -50,7 +50,8 @@ func (d *Deferral) Check(hasRecord bool) error {
 		return fmt.Errorf("a task can wait for at most %d signals at a time", MaxSignals)
 	case len(d.State) > MaxState:
 		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", MaxState>>10)
-	case hasRecord && (d.Replace || d.State != nil), !hasRecord && (d.Any || d.Cancelled || d.Signals != nil):
+	case hasRecord && (d.Replace || d.State != nil), // only DEFER has these
+		!hasRecord && (d.Any || d.Cancelled || d.Signals != nil): // only WAIT has these
 		return errors.New("the wait mixes the arguments of DEFER and WAIT")
 	}
 	for _, name := range d.Signals {

@@ -104,7 +104,10 @@ func (f *flow) access() {
 
 // open enters a block, a loop or an if.
 func (f *flow) open(fr *frame) {
-	fr.dead, fr.chain, fr.known, fr.least = f.dead, f.chain, f.known, math.MaxInt
+	fr.dead = f.dead
+	fr.chain = f.chain
+	fr.known = f.known
+	fr.least = math.MaxInt
 	switch {
 	case f.dead:
 	case fr.op == wasm.OpLoop:

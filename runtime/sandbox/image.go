@@ -63,7 +63,11 @@ func (m *image) fits(limit int64, r *region) bool {
 
 // start prepares for a new instance.
 func (m *image) start() {
-	m.foreign, m.open, m.begun, m.behind, m.drawn = false, 0, false, 0, m.drawn[:0]
+	m.foreign = false
+	m.open = 0
+	m.begun = false
+	m.behind = 0
+	m.drawn = m.drawn[:0]
 	m.random = goRandom{}
 }
 
@@ -99,7 +103,10 @@ func (m *image) capture(mod api.Module, memory *memory, quiet bool) {
 		m.pages = nil
 		return
 	}
-	m.mod, m.size, m.random, m.taken = mod, memory.size, random, m.now()
+	m.mod = mod
+	m.size = memory.size
+	m.random = random
+	m.taken = m.now()
 	m.globals = mutableGlobals(mod)
 	m.unused++
 }

@@ -125,7 +125,13 @@ func (m *marks) Progress() ([]byte, error) {
 		return nil, fmt.Errorf("a task can receive %d MiB between a wait and a commit: call sleep(0) before the transaction", record.MaxLog>>20)
 	}
 	asks := &r.host.asks
-	o := outside{map[uint32]*session.Session{}, asks.state.versions(true), asks.children, asks.state.list, f.state.read(r, f.mod, 0)}
+	o := outside{
+		Sessions: map[uint32]*session.Session{},
+		Reads:    asks.state.versions(true),
+		Children: asks.children,
+		Changes:  asks.state.list,
+		Checksum: f.state.read(r, f.mod, 0),
+	}
 	for n, s := range r.streams.sessions { // order: none
 		o.Sessions[n] = s.AtMark()
 	}

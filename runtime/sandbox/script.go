@@ -93,7 +93,11 @@ func (m *image) resume(mod api.Module, globals []global, from *frame.Image) erro
 		m.globals[i].initial = value
 		m.globals[i].Set(value)
 	}
-	m.mod, m.size, m.taken, m.begun, m.restored = mod, from.Size, from.Clock, true, false
+	m.mod = mod
+	m.size = from.Size
+	m.taken = from.Clock
+	m.begun = true
+	m.restored = false
 	m.continueClock()
 	return nil
 }

@@ -92,7 +92,11 @@ type logTarget interface {
 // reset starts the log of another attempt. to is nil if the parent does not
 // want the log.
 func (l *log) reset(max int64, to logTarget) {
-	l.total, l.max, l.to, l.tail, l.used = 0, max, to, l.tail[:0], false
+	l.total = 0
+	l.max = max
+	l.to = to
+	l.tail = l.tail[:0]
+	l.used = false
 	l.head = max - min(max/2, frame.MaxLogEnd)
 }
 

@@ -273,10 +273,19 @@ func (f *function) wait() (over bool) {
 	r := f.r
 	f.ends, f.sum = true, f.state.read(r, f.mod, frame.MaxRecord)
 	f.logWait()
-	size := f.state.Size()
-	f.saves = f.state.complete && (f.record.Snapshot != nil || f.waits >= snapshotAfterWaits || !f.log.Complete() ||
-		int64(f.log.Len()) > size/compression || threadCPU()-r.cpu > size*snapshotAfterNanos)
+	f.saves = f.state.complete && f.prefersSnapshot()
 	return false
+}
+
+// prefersSnapshot reports whether the next attempt should start from a snapshot instead of replaying the log.
+func (f *function) prefersSnapshot() bool {
+	if f.record.Snapshot != nil || f.waits >= snapshotAfterWaits || !f.log.Complete() {
+		return true
+	}
+	size := f.state.Size()
+	logIsLarger := int64(f.log.Len()) > size/compression
+	replayIsSlower := threadCPU()-f.r.cpu > size*snapshotAfterNanos
+	return logIsLarger || replayIsSlower
 }
 
 // logWait passes a wait through the log. It returns its checksum and its start.
@@ -338,7 +347,10 @@ func (f *function) finish(res *frame.Result) {
 		return
 	}
 	if f.log.Replaying() && res.Exit != frame.ExitMemory {
-		res.Exit, res.Message, res.Output, res.Requests = frame.ExitDiverged, []byte("it has ended earlier than before"), nil, nil
+		res.Exit = frame.ExitDiverged
+		res.Message = []byte("it has ended earlier than before")
+		res.Output = nil
+		res.Requests = nil
 		return
 	}
 	if f.r.attempt.Inspect || res.Exit == frame.ExitOK && !waits {

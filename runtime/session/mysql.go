@@ -16,12 +16,12 @@ type mysql struct {
 	Setup    [][]byte `json:"setup,omitempty"`
 	InsertID string   `json:"insert_id,omitempty"` // LAST_INSERT_ID(), unless it is 0
 
-	out      splitter
-	loggedIn bool
-	locks    map[string]bool // by their names as in the statements; "" for tables
-	complex  bool            // the session has state that Setup does not restore
-	upcoming bool            // it has settings for its next transaction
-	counted  bool            // its last statement has counted rows for the next one
+	out              splitter
+	loggedIn         bool
+	locks            map[string]bool // by their names as in the statements; "" for tables
+	unrestorable     bool            // the session has state that Setup does not restore
+	nextTxConfigured bool            // it has settings for its next transaction
+	foundRowsPending bool            // its last statement has counted rows for the next one
 }
 
 const (
@@ -58,10 +58,12 @@ func (m *mysql) sent(p []byte) {
 	}
 }
 
+// command tracks how a command changes the session. Only a setting with a constant value goes into
+// Setup, because any other could have a different effect when it is repeated after a wait.
 func (m *mysql) command(packet []byte) {
 	const start = 4 << 10
 	kind, raw := packet[mysqlHead], strings.ToLower(string(packet[mysqlHead+1:min(len(packet), start)]))
-	m.counted = strings.HasPrefix(strings.TrimSpace(raw), "select") && strings.Contains(raw, "sql_calc_found_rows")
+	m.foundRowsPending = strings.HasPrefix(strings.TrimSpace(raw), "select") && strings.Contains(raw, "sql_calc_found_rows")
 	if kind == mysqlQuery && isPlain(raw) && !strings.Contains(raw, "@") {
 		return
 	}
@@ -72,23 +74,31 @@ func (m *mysql) command(packet []byte) {
 	if has(strings.Contains, "_lock") {
 		m.namedLocks(raw)
 	}
-	m.upcoming = m.upcoming && !has(strings.HasPrefix, "commit", "rollback")
+	if has(strings.HasPrefix, "commit", "rollback") {
+		m.nextTxConfigured = false
+	}
+	isConstant := !has(strings.Contains, "(", ";", "insert_id") && !hasVariable(text)
+	isRepeatable := has(strings.HasPrefix, "set", "use") && isConstant && len(packet) < start
 	switch {
 	case has(strings.HasPrefix, "lock table"), has(strings.HasSuffix, "with read lock"):
 		m.locks[""] = true
 	case has(strings.HasPrefix, "unlock table"):
 		delete(m.locks, "")
 	case has(strings.HasPrefix, "set transaction", "set @@tx_", "set @@transaction_"):
-		m.upcoming, m.complex = true, m.complex || has(strings.Contains, ";") || has(strings.Contains, "=") && has(strings.Contains, ",")
+		m.nextTxConfigured = true
+		setsSeveral := has(strings.Contains, "=") && has(strings.Contains, ",")
+		if setsSeveral || has(strings.Contains, ";") {
+			m.unrestorable = true
+		}
 	case has(strings.HasPrefix, "set global", "set @@global", "set persist", "set password", "set statement"):
-	case kind == mysqlInitDB, has(strings.HasPrefix, "set", "use") && !has(strings.Contains, "(", ";", "insert_id") && !hasVariable(text) && len(packet) < start:
+	case kind == mysqlInitDB, isRepeatable:
 		m.Setup = append(slices.DeleteFunc(m.Setup, func(old []byte) bool { return bytes.Equal(old, packet) }), bytes.Clone(packet))
 		if len(m.Setup) > mysqlMaxSetup {
-			m.Setup, m.complex = nil, true
+			m.Setup, m.unrestorable = nil, true
 		}
 	case kind == mysqlPrepare, has(strings.HasPrefix, "set", "use", "prepare", "/*!", "call", "execute", "begin not atomic"),
 		kind == mysqlQuery && hasVariable(text), has(strings.Contains, " temporary table ", "; set ", "; use ", "; lock ", "; call"):
-		m.complex = true
+		m.unrestorable = true
 	}
 }
 
@@ -158,6 +168,9 @@ var (
 	mysqlLooksBack = regexp.MustCompile(`(?i)\b(row_count|found_rows)\s*\(`) // at the previous statement, which a new session lacks
 )
 
+// save prepares the session for a wait, during which its connection is closed. Closing would silently
+// roll back a transaction or release a lock, so those are errors. Any other state that a new
+// connection cannot restore only marks the session as lost, because the task may never use it again.
 func (m *mysql) save(s *Session) error {
 	if len(m.Login) < 32 || m.Login[3] != 1 { // another protocol
 		s.Lost = true
@@ -165,12 +178,13 @@ func (m *mysql) save(s *Session) error {
 	}
 	rows, open, err := mysqlAsk(s.Conn, nil) // those that the driver has not read yet
 	s.Unread = append(s.Unread, rows...)
-	switch s.Lost = m.complex || m.counted; {
+	s.Lost = m.unrestorable || m.foundRowsPending
+	switch {
 	case err != nil:
 		return err
 	case open:
 		return errTransaction
-	case m.upcoming:
+	case m.nextTxConfigured:
 		return errors.New("a task cannot wait after SET TRANSACTION: commit or roll back first, or use SET SESSION TRANSACTION")
 	case len(m.locks) > 0:
 		return errors.New("a task cannot wait while it holds a lock in MySQL: release it first")

@@ -70,8 +70,12 @@ func statements(sql string) (list []statement) {
 // isPlain quickly recognizes most statements that only read or write rows. The text is in lower case.
 func isPlain(sql string) bool {
 	first, _, _ := strings.Cut(sql, " ")
-	return (first == "insert" || first == "update" || first == "delete" || first == "select" && strings.Contains(sql, " from ")) &&
-		!strings.Contains(sql, ";") && !strings.Contains(sql, "_lock") && !strings.Contains(sql, "set_config")
+	writesRows := first == "insert" || first == "update" || first == "delete"
+	readsRows := first == "select" && strings.Contains(sql, " from ")
+	if !writesRows && !readsRows {
+		return false
+	}
+	return !strings.Contains(sql, ";") && !strings.Contains(sql, "_lock") && !strings.Contains(sql, "set_config")
 }
 
 func classify(words []string) (s statement) {

@@ -131,7 +131,9 @@ func (rs *records) seal(ctx context.Context, j *job, plain []byte) (*queue.Recor
 func (rs *records) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
 	for try := 1; ; try++ {
 		r, err := rs.seal(ctx, j, plain)
-		if err == nil || try == recordTries || try >= keyTries && errors.Is(err, errNoKey) || errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil {
+		outOfTries := try == recordTries || try >= keyTries && errors.Is(err, errNoKey)
+		permanent := errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil
+		if err == nil || outOfTries || permanent {
 			return r, err
 		}
 		rs.cfg.Logger.Warn("failed to store the record of a function, retrying", "task_id", j.id.String(), "error", err)

@@ -46,7 +46,10 @@ func (f *sharedFiles) read(ctx context.Context, blobs Blobs, first bool) (code i
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if first {
-		f.next, f.unread, f.changes, f.size = 0, nil, nil, 0
+		f.next = 0
+		f.unread = nil
+		f.changes = nil
+		f.size = 0
 	}
 	for len(data) < pieceSize && (len(f.unread) > 0 || f.next < len(f.layers)) {
 		if len(f.unread) == 0 {

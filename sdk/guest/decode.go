@@ -44,7 +44,9 @@ func simpleFields(t reflect.Type) []simpleField {
 	for i := range t.NumField() {
 		f := t.Field(i)
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if name == "-" || f.Anonymous || !f.IsExported() || options != "" && options != "omitempty" && options != "omitzero" || !isSimple(f.Type) {
+		plainField := name != "-" && !f.Anonymous && f.IsExported()
+		plainOptions := options == "" || options == "omitempty" || options == "omitzero"
+		if !plainField || !plainOptions || !isSimple(f.Type) {
 			return nil
 		}
 		if name == "" {
@@ -62,7 +64,8 @@ func simpleFields(t reflect.Type) []simpleField {
 
 func isSimple(t reflect.Type) bool {
 	k := t.Kind()
-	return (k == reflect.String || k >= reflect.Bool && k <= reflect.Float64) && t != reflect.TypeFor[json.Number]() && !decodesItself(t)
+	isScalar := k == reflect.String || k >= reflect.Bool && k <= reflect.Float64
+	return isScalar && t != reflect.TypeFor[json.Number]() && !decodesItself(t)
 }
 
 func decodesItself(t reflect.Type) bool {

@@ -49,10 +49,13 @@ func TestReadsNeverGoBack(t *testing.T) {
 						t.Errorf("acknowledged by %s, at %s: %d %s", c.ID(at), c.ID(asked), a.Status, a.Body)
 						return
 					}
-					if now := progress[task.State]; now < seen || now == 0 {
+					now := progress[task.State]
+					if now < seen || now == 0 {
 						t.Errorf("%s says %s of a task that was further before", c.ID(asked), task.State)
 						return
-					} else if seen = now; seen == 3 && string(task.Result) != "1" {
+					}
+					seen = now
+					if seen == 3 && string(task.Result) != "1" {
 						t.Errorf("result %s", task.Result)
 					}
 				}

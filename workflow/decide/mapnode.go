@@ -186,7 +186,8 @@ func (q *evaluation) collect(workflows bool) (*Decision, error) {
 	if err := json.Unmarshal(q.State, &note); err != nil {
 		return nil, err
 	}
-	if !workflows && (note.Places == nil && len(q.Children) == 1 && q.Children[0].State == workflow.Success || note.Items == 0) {
+	succeededInOneRun := note.Places == nil && len(q.Children) == 1 && q.Children[0].State == workflow.Success
+	if !workflows && (succeededInOneRun || note.Items == 0) {
 		return q.finishMap("with all items of this map") // as a single value, which is fastest
 	}
 	items, gone, err := q.itemsOfRuns(&note, q.Children, workflows)

@@ -101,7 +101,10 @@ func (r *reader) own(c *wire.Call, field string) {
 	call := *c
 	r.s.Field = field
 	if call.Args == nil && call.Kwargs == nil && call.Input == nil {
-		call.Args, call.Kwargs, call.Input, call.Headers = r.n.Args, r.n.Kwargs, r.n.Input, r.n.Headers
+		call.Args = r.n.Args
+		call.Kwargs = r.n.Kwargs
+		call.Input = r.n.Input
+		call.Headers = r.n.Headers
 	}
 	r.fill(&call)
 	r.s.Call = call
@@ -235,5 +238,9 @@ func (r *reader) passed(field string, value json.RawMessage, t *reference) (from
 // A decision about its result comes later.
 func (r *reader) before() bool {
 	x := r.s.Rules
-	return x != nil && (r.s.Builtin || x.When != "" || x.Approved != "" || x.Call != nil || x.Summary)
+	if x == nil {
+		return false
+	}
+	hasCondition := x.When != "" || x.Approved != ""
+	return r.s.Builtin || hasCondition || x.Call != nil || x.Summary
 }

@@ -252,5 +252,7 @@ func alike(a, b *cel.Type) bool {
 		return t.Kind() == types.IntKind || t.Kind() == types.UintKind || t.Kind() == types.DoubleKind
 	}
 	absent := func(t *cel.Type) bool { return t.Kind() == types.NullTypeKind }
-	return numeric(a) && numeric(b) || absent(a) || absent(b) || a.IsAssignableType(b) || b.IsAssignableType(a)
+	bothNumeric := numeric(a) && numeric(b)
+	assignable := a.IsAssignableType(b) || b.IsAssignableType(a)
+	return bothNumeric || assignable || absent(a) || absent(b)
 }

@@ -80,7 +80,8 @@ func Open(text string) (*Location, error) {
 		endpoint = "https://" + endpoint
 	}
 	server, err := url.Parse(endpoint)
-	if err != nil || server.Host == "" || server.Scheme != "https" && server.Scheme != "http" || strings.Trim(server.Path, "/") != "" {
+	isHTTP := err == nil && (server.Scheme == "https" || server.Scheme == "http")
+	if !isHTTP || server.Host == "" || strings.Trim(server.Path, "/") != "" {
 		return nil, fmt.Errorf("invalid endpoint %q: use a URL without a path, such as https://minio.example.com:9000", endpoint)
 	}
 	lookup, err := bucketLookup(query.Get("path_style"))

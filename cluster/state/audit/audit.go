@@ -80,7 +80,10 @@ func (x *Log) Load(_, value []byte) error {
 	if record.First > record.Next {
 		return fmt.Errorf("%w: state of the audit log", codec.ErrDamaged)
 	}
-	x.first, x.next, x.hash, x.days = record.First, record.Next, record.Hash, record.Days
+	x.first = record.First
+	x.next = record.Next
+	x.hash = record.Hash
+	x.days = record.Days
 	return nil
 }
 

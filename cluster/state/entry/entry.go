@@ -38,7 +38,11 @@ func New(sink keys.Sink) Entry { return Entry{sink: sink} }
 
 // Begin starts the next entry.
 func (e *Entry) Begin(index uint64, budget int, n *Notices) {
-	e.Index, e.Budget, e.Notices, e.ord, e.sum = index, budget, n, 0, 0
+	e.Index = index
+	e.Budget = budget
+	e.Notices = n
+	e.ord = 0
+	e.sum = 0
 }
 
 // SmallSteps is the number of small operations that cost as much as one transition.

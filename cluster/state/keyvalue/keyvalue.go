@@ -112,7 +112,12 @@ func (p *plannedKey) apply(c *queue.StateChange, now int64) *command.Result {
 	}
 	switch {
 	case c.Delete:
-		p.changed, p.value, p.size, p.isNumber, p.number, p.expires = true, nil, 0, false, 0, 0
+		p.changed = true
+		p.value = nil
+		p.size = 0
+		p.isNumber = false
+		p.number = 0
+		p.expires = 0
 	case len(c.Value) > 0:
 		p.set(c.Value)
 		p.expires = expiryOf(now, c.TTL)

@@ -182,7 +182,11 @@ func (x *Outboxes) Delete(namespace, name string) {
 	}
 	h.trash, h.first, h.slots = h.next, h.next, nil
 	h.doc, h.disabled = nil, ""
-	h.done, h.delivered, h.givenUp, h.dropped, h.logged = 0, 0, 0, 0, 0
+	h.done = 0
+	h.delivered = 0
+	h.givenUp = 0
+	h.dropped = 0
+	h.logged = 0
 	x.hookChanged(h)
 	if h.order == 0 {
 		h.order = x.nextJob()

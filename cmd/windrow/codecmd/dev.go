@@ -464,8 +464,9 @@ func snapshot(dir string) map[string]stamp {
 	// snapshot shows.
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		name := filepath.Base(path)
-		hidden := path != dir && (strings.HasPrefix(name, ".") && name != ".airflowignore" ||
-			name == "node_modules" || name == "__pycache__" || name == project.NodeData)
+		isDotFile := strings.HasPrefix(name, ".") && name != ".airflowignore"
+		isGenerated := name == "node_modules" || name == "__pycache__" || name == project.NodeData
+		hidden := path != dir && (isDotFile || isGenerated)
 		switch {
 		case err != nil:
 			return nil //nolint:nilerr // see above

@@ -27,7 +27,10 @@ func build(ctx context.Context, dir, out string, errs io.Writer) (string, error)
 		return buildGo(ctx, dir, out, errs)
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(dir, BuildScript), out)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = dir, errs, errs, time.Second
+	cmd.Dir = dir
+	cmd.Stdout = errs
+	cmd.Stderr = errs
+	cmd.WaitDelay = time.Second
 	err := cmd.Run()
 	switch _, failed := errors.AsType[*exec.ExitError](err); {
 	case ctx.Err() != nil:

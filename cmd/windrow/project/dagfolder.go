@@ -211,8 +211,12 @@ func (p *dagProject) addNeighbors(ctx context.Context, note func(string)) error 
 		for _, e := range entries {
 			name, file := e.Name(), filepath.Join(p.home, e.Name())
 			isNeeded := slices.Contains(besideDAGs, name) || isProject && (c.include.match(name) || code.imports(strings.TrimSuffix(name, ".py")) || p.names(name))
-			if !isNeeded || slices.Contains(added, name) || file == p.dags || name == dagsName || slices.Contains(airflowState, name) ||
-				c.ignored[file] || c.excludes(name) || isUnneeded(name, e.IsDir()) || exists(file, "pyvenv.cfg") {
+			isPacked := slices.Contains(added, name) || file == p.dags || name == dagsName
+			if !isNeeded || isPacked {
+				continue
+			}
+			isLocalState := slices.Contains(airflowState, name) || isUnneeded(name, e.IsDir()) || exists(file, "pyvenv.cfg")
+			if isLocalState || c.ignored[file] || c.excludes(name) {
 				continue
 			}
 			if !e.IsDir() {

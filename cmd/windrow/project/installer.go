@@ -176,7 +176,10 @@ func (i *installer) run(ctx context.Context, j job) (map[string]*distribution, e
 	}
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, i.program, i.arguments(j, dir)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = i.tmp, &out, &out, time.Second
+	cmd.Dir = i.tmp
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	cmd.WaitDelay = time.Second
 	if i.name == "uv" {
 		cmd.Dir = i.project
 	}

@@ -83,7 +83,9 @@ func readLock(dir, name string) (map[string]lockedPackage, error) {
 	}
 	locked := map[string]lockedPackage{}
 	for _, p := range lock.Package {
-		if p.Version != "" && (p.Source.Type == "" || p.Source.Type == "legacy" || p.Source.URL != "" && p.Source.Type == "git") {
+		fromIndex := p.Source.Type == "" || p.Source.Type == "legacy"
+		fromGit := p.Source.Type == "git" && p.Source.URL != ""
+		if p.Version != "" && (fromIndex || fromGit) {
 			locked[wheel.NormalName(p.Name)] = p
 		}
 	}

@@ -271,7 +271,9 @@ func (g *Group) readAddress(s *wire.ConnectionSettings, from string) error {
 	}
 	text := strings.TrimSpace(string(raw))
 	scheme, rest, hasScheme := strings.Cut(text, "://")
-	if !hasScheme || (scheme == "http" || scheme == "https") && !strings.Contains(rest, "@") && !strings.Contains(rest, "://") {
+	isHTTP := scheme == "http" || scheme == "https"
+	isPlainURL := isHTTP && !strings.Contains(rest, "@") && !strings.Contains(rest, "://")
+	if !hasScheme || isPlainURL {
 		s.BaseURL = text
 		return nil
 	}

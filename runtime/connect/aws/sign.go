@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/smithy-go/encoding/httpbinding"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -213,7 +213,11 @@ func decodeBody(out *http.Request) error {
 	if err != nil || length < 0 || out.Body == nil {
 		return &httpproxy.Refusal{Status: http.StatusLengthRequired, Message: "the header " + lengthHeader + " must contain the length of the content"}
 	}
-	out.Body, out.GetBody, out.ContentLength, out.TransferEncoding, out.Trailer = newChunkReader(out.Body), nil, length, nil, nil
+	out.Body = newChunkReader(out.Body)
+	out.GetBody = nil
+	out.ContentLength = length
+	out.TransferEncoding = nil
+	out.Trailer = nil
 	for _, name := range []string{lengthHeader, "X-Amz-Trailer", "X-Amz-Sdk-Checksum-Algorithm"} {
 		out.Header.Del(name)
 	}

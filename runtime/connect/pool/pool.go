@@ -291,7 +291,10 @@ func same(a, b *connect.Target) bool {
 	x, y := *a, *b
 	x.Hide, y.Hide = nil, nil     // in any order
 	x.Others, y.Others = nil, nil // they depend on the task
-	x.Attempt, x.Module, x.Parameters, x.HostTLS = y.Attempt, y.Module, y.Parameters, y.HostTLS
+	x.Attempt = y.Attempt
+	x.Module = y.Module
+	x.Parameters = y.Parameters
+	x.HostTLS = y.HostTLS
 	return reflect.DeepEqual(x, y)
 }
 

@@ -38,7 +38,10 @@ func (s Store) Build(ctx context.Context, pkg string, log io.Writer) (file File,
 		return file, err
 	}
 	cmd := exec.CommandContext(ctx, "bash", filepath.Join(tmp, "scripts", "build.sh"), s.Cache, absoluteIfFile(pkg), filepath.Join(tmp, "out"))
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = tmp, log, log, time.Second
+	cmd.Dir = tmp
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.WaitDelay = time.Second
 	cmd.Env = append(os.Environ(), "NUMPY_WHEEL="+s.numpy())
 	if err := cmd.Run(); err != nil {
 		return file, errors.Join(ctx.Err(), fmt.Errorf("build %s: %w", pkg, err))

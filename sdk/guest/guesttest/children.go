@@ -87,7 +87,10 @@ func (h *host) wait(arg []byte) ([]byte, error) {
 	}
 	h.commit()
 	number, _ := h.call["attempt"].(int)
-	h.begun, h.warned, h.asked, h.started = time.Now(), false, 0, h.attempt.Spawned
+	h.begun = time.Now()
+	h.warned = false
+	h.asked = 0
+	h.started = h.attempt.Spawned
 	h.call["attempt"], h.call["deadline"] = number+1, h.begun.Add(2*h.time)
 	return json.Marshal(h.call)
 }
