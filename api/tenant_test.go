@@ -16,7 +16,7 @@ func (namespaceTokens) Empty() bool { return false }
 
 func (namespaceTokens) Identify(authorization []byte) *auth.Access {
 	name := strings.TrimPrefix(string(authorization), "Bearer ")
-	a, _ := (&auth.Record{Name: name, Role: auth.NamespaceAdmin, Namespaces: []string{name}}).Access(name)
+	a, _ := (&auth.StoredToken{Name: name, Role: auth.NamespaceAdmin, Namespaces: []string{name}}).Access(name)
 	return a
 }
 

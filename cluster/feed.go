@@ -193,11 +193,11 @@ func readHint(b []byte) (term, index uint64, err error) {
 	return term, index, nil
 }
 
-// tellRaft passes hints to this node's Raft as a request of the leader. The
+// passHintsToRaft passes hints to this node's Raft as a request of the leader. The
 // leader could have sent the same request itself. It has the leader's term, and
 // the entry in this log must have the same term. So everything up to this entry
 // is equal to the leader's log.
-func (n *Node) tellRaft() {
+func (n *Node) passHintsToRaft() {
 	for {
 		select {
 		case <-n.hints.wake:

@@ -97,7 +97,7 @@ func Start(cfg Config) (*Node, error) {
 	n.work.Go(n.compact)
 	n.work.Go(n.keepTime)
 	n.work.Go(n.listenCommits)
-	n.work.Go(n.tellRaft)
+	n.work.Go(n.passHintsToRaft)
 	n.serve()
 	n.work.Go(n.ensureMembership)
 	n.work.Go(n.watchMembership)

@@ -35,9 +35,9 @@ func waitingFunction(_ context.Context, a *host.Attempt) queue.Outcome {
 		return queue.Outcome{Error: &queue.Error{Type: "Again", Retry: new(true), After: 1}}
 	case record == "mark" && bytes.Contains(a.Input, []byte("argument")):
 		ask(abi.OpSecret, "token")
-		return queue.Outcome{OK: true, Defer: &queue.Deferral{Signals: []string{"go"}}, Record: &queue.Record{Data: []byte(largeRecord)}}
+		return queue.Outcome{OK: true, Defer: &queue.Deferral{Signals: []string{"go"}}, Record: &queue.OpaqueRecord{Data: []byte(largeRecord)}}
 	case record == largeRecord:
-		return queue.Outcome{Error: &queue.Error{Type: "End", Message: "hunter2hunter2 " + string(a.Input)}, Record: &queue.Record{Data: []byte("failed")}}
+		return queue.Outcome{Error: &queue.Error{Type: "End", Message: "hunter2hunter2 " + string(a.Input)}, Record: &queue.OpaqueRecord{Data: []byte("failed")}}
 	}
 	return queue.Outcome{Error: &queue.Error{Type: "Unexpected"}}
 }

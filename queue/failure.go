@@ -121,8 +121,8 @@ type FailureFilter struct {
 	Runs         bool // also runs, see FailedTask.IsRun
 }
 
-// Takes reports whether a failure matches, except for its labels and its retry.
-func (f *FailureFilter) Takes(x *FailedTask) bool {
+// Matches reports whether a failure matches, except for its labels and its retry.
+func (f *FailureFilter) Matches(x *FailedTask) bool {
 	switch {
 	case x.Namespace != f.Namespace,
 		!f.Runs && x.IsRun(),

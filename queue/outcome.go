@@ -32,7 +32,7 @@ type Outcome struct {
 	Files string
 	// Record is set if the task's function waits, and continues from it. The record of a failed
 	// attempt is only for a replay.
-	Record *Record
+	Record *OpaqueRecord
 	// Started and Finished are Unix nanoseconds of the worker's clock. They are
 	// shown to people and never used for decisions.
 	Started, Finished int64
@@ -44,8 +44,8 @@ func (o *Outcome) FinishDecoding() error {
 	return nil
 }
 
-// Record is the state of a function at the end of an attempt. Only a sandbox decodes it.
-type Record struct {
+// OpaqueRecord holds the state of a durable function at the end of an attempt. Only a sandbox decodes it.
+type OpaqueRecord struct {
 	// Data is encrypted everywhere outside a worker.
 	Data []byte
 	// Blob is the digest of Data if that is large. Data is nil then.

@@ -42,7 +42,7 @@ type Payload struct {
 	// oldest first. Like Resume, both are never stored.
 	SharesFiles bool
 	Files       []string
-	// Record is the encoded Record from which the function continues, or nil. It is stored elsewhere.
+	// Record is the encoded OpaqueRecord from which the function continues, or nil. It is stored elsewhere.
 	Record []byte
 }
 

@@ -8,13 +8,13 @@ import (
 )
 
 // Append appends the encoded record to dst.
-func (r *Record) Append(dst []byte) []byte { return codec.Append(dst, r) }
+func (r *OpaqueRecord) Append(dst []byte) []byte { return codec.Append(dst, r) }
 
 // DecodeRecord decodes the result of Append, unless it exceeds a limit. Data aliases b.
-func DecodeRecord(b []byte) (Record, error) { return codec.Decode[Record](b) }
+func DecodeRecord(b []byte) (OpaqueRecord, error) { return codec.Decode[OpaqueRecord](b) }
 
 // FinishDecoding checks the limits of a record.
-func (r *Record) FinishDecoding() error {
+func (r *OpaqueRecord) FinishDecoding() error {
 	if len(r.Data) > MaxInlineRecord || len(r.Blob)+textsSize(r.Code) > MaxRecordDigests {
 		return errors.New("the record of a function is too large")
 	}
@@ -22,7 +22,7 @@ func (r *Record) FinishDecoding() error {
 }
 
 // Blobs returns the digests of all blobs that a record needs. None contains a space. r can be nil.
-func (r *Record) Blobs() []string {
+func (r *OpaqueRecord) Blobs() []string {
 	if r == nil {
 		return nil
 	}

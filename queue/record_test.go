@@ -6,7 +6,7 @@ import (
 )
 
 func FuzzDecodeRecord(f *testing.F) {
-	f.Add((&Record{Data: []byte("data"), Blob: "a", Code: []string{"b", "c"}}).Append(nil))
+	f.Add((&OpaqueRecord{Data: []byte("data"), Blob: "a", Code: []string{"b", "c"}}).Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if r, err := DecodeRecord(b); err == nil {
 			if again, err := DecodeRecord(r.Append(nil)); err != nil || !reflect.DeepEqual(r, again) {

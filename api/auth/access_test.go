@@ -37,7 +37,7 @@ func TestAccess_coversOnlyWhatItAllows(t *testing.T) {
 
 // TestAccess_hasEachRoleInItsOwnNamespaces gives a person two roles.
 func TestAccess_hasEachRoleInItsOwnNamespaces(t *testing.T) {
-	r := &Record{Name: "ann", Role: Developer, Namespaces: []string{"sales"}, MoreRoles: []GivenRole{{Viewer, []string{"ops", "sales"}}}, Person: true}
+	r := &StoredToken{Name: "ann", Role: Developer, Namespaces: []string{"sales"}, MoreRoles: []GivenRole{{Viewer, []string{"ops", "sales"}}}, Person: true}
 	a, err := r.Access("x")
 	if err != nil {
 		t.Fatal(err)

@@ -26,13 +26,13 @@ var tokenName = regexp.MustCompile(`^[A-Za-z0-9_.:@+-]{1,128}$`)
 // storedToken is a token that the cluster knows.
 type storedToken struct {
 	access *auth.Access
-	record *auth.Record
+	record *auth.StoredToken
 }
 
 func (t *storedToken) shown() wire.Token { return ShownToken(t.access.ID, t.record) }
 
 // ShownToken returns what clients see of a token.
-func ShownToken(id string, r *auth.Record) wire.Token {
+func ShownToken(id string, r *auth.StoredToken) wire.Token {
 	t := wire.Token{ID: id, Name: r.Name, Role: r.Role, Rights: r.Rights, Namespaces: r.Namespaces, Person: r.Person, CreatedBy: r.CreatedBy,
 		CreatedAt: wire.Time{Time: r.CreatedAt}, ExpiresAt: wire.Time{Time: r.ExpiresAt}, LastUsedAt: wire.Time{Time: r.LastUsedAt}}
 	for _, more := range r.MoreRoles {
@@ -42,12 +42,12 @@ func ShownToken(id string, r *auth.Record) wire.Token {
 }
 
 // ReadToken returns what a token's document says.
-func ReadToken(d *command.Document) (*auth.Access, *auth.Record, error) {
+func ReadToken(d *command.Document) (*auth.Access, *auth.StoredToken, error) {
 	if d.Name == auth.AdminID {
 		a := auth.Admin()
-		return a, &auth.Record{Name: a.Name, Role: auth.ClusterAdmin, Namespaces: a.Namespaces(), CreatedAt: time.Unix(0, d.CreatedAt).UTC()}, nil
+		return a, &auth.StoredToken{Name: a.Name, Role: auth.ClusterAdmin, Namespaces: a.Namespaces(), CreatedAt: time.Unix(0, d.CreatedAt).UTC()}, nil
 	}
-	r, err := auth.ReadRecord(d.Body)
+	r, err := auth.ReadStoredToken(d.Body)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -160,7 +160,7 @@ func putToken(req *endpoint.Request, t *storedToken, token *auth.Token) error {
 }
 
 // TokenDocument returns the command that stores a token.
-func TokenDocument(id string, sum [32]byte, r *auth.Record) (*command.PutDocument, error) {
+func TokenDocument(id string, sum [32]byte, r *auth.StoredToken) (*command.PutDocument, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return nil, fmt.Errorf("encode a token: %w", err)
@@ -186,7 +186,7 @@ func requestedToken(ask *wire.TokenSettings, id string) (*storedToken, error) {
 	if _, err := auth.RightsOf(ask.Rights); err != nil {
 		return nil, endpoint.FieldError("rights", err.Error())
 	}
-	r := &auth.Record{Name: ask.Name, Role: ask.Role, Rights: ask.Rights, CreatedAt: time.Now().UTC()}
+	r := &auth.StoredToken{Name: ask.Name, Role: ask.Role, Rights: ask.Rights, CreatedAt: time.Now().UTC()}
 	r.Namespaces, err = requestedNamespaces(ask.Namespaces, role)
 	if err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ const (
 type session struct {
 	id      string
 	version uint32
-	record  *auth.Record
+	record  *auth.StoredToken
 }
 
 // create stores a token for a person. If code is not empty, the token works only after the
@@ -45,7 +45,7 @@ func (h *Handlers) create(req *endpoint.Request, token *auth.Token, p *person, c
 		return nil, err
 	}
 	now := time.Now().UTC()
-	r := &auth.Record{Name: p.name, Role: roles[0].Role, Namespaces: roles[0].Namespaces, MoreRoles: roles[1:], Person: true,
+	r := &auth.StoredToken{Name: p.name, Role: roles[0].Role, Namespaces: roles[0].Namespaces, MoreRoles: roles[1:], Person: true,
 		CreatedAt: now, ExpiresAt: now.Add(h.provider.cfg.Expires)}
 	if code != "" {
 		r.Code, r.ExpiresAt = hashOf(code), now.Add(codeExpires)
@@ -90,7 +90,7 @@ func (h *Handlers) find(token *auth.Token) (*session, error) {
 	if !ok || d.Digest != digestOf(token) {
 		return nil, nil
 	}
-	r, err := auth.ReadRecord(d.Body)
+	r, err := auth.ReadStoredToken(d.Body)
 	if err != nil || !r.Person || time.Now().After(r.ExpiresAt) {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (h *Handlers) removeOld(req *endpoint.Request, name string) error {
 		if d.Name == auth.AdminID {
 			continue
 		}
-		r, err := auth.ReadRecord(d.Body)
+		r, err := auth.ReadStoredToken(d.Body)
 		switch {
 		case err != nil || !r.Person:
 		case now.After(r.ExpiresAt):

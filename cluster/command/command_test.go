@@ -195,7 +195,7 @@ func TestDecode_refusesInvalidCommands(t *testing.T) {
 		"trailer":           append(Encode(&Continue{}), 0),
 		"call without spec": Encode(&Submit{Calls: Calls{List: []Call{{}}}}),
 		"node without spec": Encode(&PutDocument{Graph: &GraphPart{Nodes: []GraphNode{{}}}}),
-		"large record":      Encode(&SaveRecord{Record: queue.Record{Data: make([]byte, queue.MaxInlineRecord+1)}}),
+		"large record":      Encode(&SaveRecord{Record: queue.OpaqueRecord{Data: make([]byte, queue.MaxInlineRecord+1)}}),
 		"unknown limits":    Encode(&PutDocument{Kind: KindNamespace, Body: []byte{0x40, 1}}),
 	} {
 		if _, err := Decode(raw); err == nil {

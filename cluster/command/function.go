@@ -6,7 +6,7 @@ import "github.com/windrow-dev/windrow/queue"
 type SaveRecord struct {
 	ID     queue.ID
 	Fence  queue.Fence
-	Record queue.Record
+	Record queue.OpaqueRecord
 }
 
 // SignalTask adds a signal to the inbox of an unfinished task.

@@ -153,11 +153,11 @@ func (d *decider) startPending(ctx context.Context) time.Duration {
 	return next
 }
 
-// asked reports whether a task is a workflow's node that was not replaced by a run.
-func asked(v *queue.View) bool { return v.WaitsFor == queue.WaitsForDecision }
+// awaitsDecision reports whether a task is a workflow's node that was not replaced by a run.
+func awaitsDecision(v *queue.View) bool { return v.WaitsFor == queue.WaitsForDecision }
 
 func turnOf(v *queue.View) decisionKey {
-	if asked(v) {
+	if awaitsDecision(v) {
 		return decisionKey{v.ID, v.Decisions}
 	}
 	return decisionKey{v.ID, v.Resumes}
@@ -200,7 +200,7 @@ func (d *decider) decide(ctx context.Context) {
 func (d *decider) decision(ctx context.Context, v *queue.View) (c *command.Decide, err error) {
 	t := turnOf(v)
 	err = d.cfg.Poison.Run(fmt.Sprintf("decision-%s-%d", t.id, t.n), d.inherited[t], func() (err error) {
-		if asked(v) {
+		if awaitsDecision(v) {
 			c, err = d.node(ctx, v)
 		} else {
 			c, err = d.replaced(ctx, v)

@@ -96,7 +96,7 @@ func (r failedRun) replaces(task queue.ID) bool {
 }
 
 func (s *failureScan) matches(x *queue.FailedTask) bool {
-	if !s.f.Takes(x) || x.RemovedAt != 0 && x.RemovedAt <= s.now {
+	if !s.f.Matches(x) || x.RemovedAt != 0 && x.RemovedAt <= s.now {
 		return false
 	}
 	if x.RemovedAt == 0 {

@@ -73,7 +73,7 @@ func (r reader) continuation(id queue.ID) (c continuation, err error) {
 }
 
 // Record returns the encrypted record of a task's last wait, or that of its last failed attempt.
-func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record queue.Record, ok bool, err error) {
+func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record queue.OpaqueRecord, ok bool, err error) {
 	kind := byte(keys.KindRecord)
 	if failed {
 		kind = keys.KindFailedRecord

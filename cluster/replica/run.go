@@ -82,7 +82,7 @@ func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, 
 	var live []workflow.View
 	ended, done, err := r.openScans(func(r reader) error {
 		now = r.machine.Now()
-		live = r.machine.NewestRuns(f.Limit+1, func(v *workflow.View) bool { return takesRun(f, v, now) })
+		live = r.machine.NewestRuns(f.Limit+1, func(v *workflow.View) bool { return matchesRun(f, v, now) })
 		return nil
 	}, r.newestFirst(keys.EndedRun, f.Before))
 	defer done()
@@ -97,7 +97,7 @@ func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, 
 	seen, hits := 0, 0
 	err = ended[0].Each(func(_, raw []byte) bool {
 		v, err := state.DecodeRun(slices.Clone(raw))
-		if err == nil && takesRun(f, &v, now) {
+		if err == nil && matchesRun(f, &v, now) {
 			found[v.ID] = v
 			hits++
 		}
@@ -124,7 +124,7 @@ func (r reader) runs(ctx context.Context, f *workflow.Filter) ([]workflow.View, 
 	return items, floor, nil
 }
 
-func takesRun(f *workflow.Filter, v *workflow.View, now int64) bool {
+func matchesRun(f *workflow.Filter, v *workflow.View, now int64) bool {
 	switch {
 	case v.Namespace != f.Namespace,
 		f.Kind != "" && v.Kind != f.Kind,

@@ -185,7 +185,7 @@ func (ad *admission) admitWorkflowRun(namespace string, p *plan, specs []queue.S
 }
 
 // admitReplayLog refuses a record that needs more bytes than the stored one, if the namespace has none left. The size of a blob is not known yet.
-func (ad *admission) admitReplayLog(namespace string, s *storedReplayLog, r *queue.Record) *command.Result {
+func (ad *admission) admitReplayLog(namespace string, s *storedReplayLog, r *queue.OpaqueRecord) *command.Result {
 	more := int64(len(r.Data)) - int64(s.size)
 	if r.Blob != "" {
 		more = 1

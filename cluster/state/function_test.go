@@ -17,8 +17,8 @@ import (
 var functionVerbs = []string{"submit", "run", "wait", "wait", "wait", "wait", "function", "function", "complete", "limit", "limit", "open", "end",
 	"control", "purge", "sizes", "flow", "node", "space"}
 
-func (g *generator) record() *queue.Record {
-	return &queue.Record{Data: g.data("record", "r", queue.MaxInlineRecord), Blob: g.pick("record blob", "", "sha256:01"), Code: []string{"sha256:02"}}
+func (g *generator) record() *queue.OpaqueRecord {
+	return &queue.OpaqueRecord{Data: g.data("record", "r", queue.MaxInlineRecord), Blob: g.pick("record blob", "", "sha256:01"), Code: []string{"sha256:02"}}
 }
 
 func (g *generator) flip(name string) bool { return rapid.Bool().Draw(g.t, name) }
@@ -67,7 +67,7 @@ func (w *goldenWriter) function() {
 	s := w.do(&command.OpenSession{Worker: "functions", Namespaces: []string{storySpace}}).Results[0].Session
 	w.do(&command.SetLimit{Session: s, Seq: 1, Running: 1})
 	id, a := w.submit()
-	record := queue.Record{Data: []byte("r"), Blob: "sha256:0b", Code: []string{"sha256:0c"}}
+	record := queue.OpaqueRecord{Data: []byte("r"), Blob: "sha256:0b", Code: []string{"sha256:0c"}}
 	end := func(o queue.Outcome) {
 		o.Record = &record
 		w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: id, Fence: a.Effects.Assigned[0].Fence, Outcome: o}}})
@@ -118,13 +118,13 @@ func (r *functionRig) waits(d queue.Deferral, children ...byte) {
 		runs, d.Wait = append(runs, childRun(n, 1, "mod")), append(d.Wait, childID(n))
 		runs[i].TTL = 1
 	}
-	r.finish(r.id, queue.Outcome{OK: true, Defer: &d, Record: &queue.Record{Data: []byte("record"), Code: []string{"code"}}}, runs...)
+	r.finish(r.id, queue.Outcome{OK: true, Defer: &d, Record: &queue.OpaqueRecord{Data: []byte("record"), Code: []string{"code"}}}, runs...)
 }
 
 func (r *functionRig) fails(e queue.Error) {
 	r.t.Helper()
 	e.After = 60e9
-	r.finish(r.id, queue.Outcome{Error: &e, Record: &queue.Record{Blob: "failed"}})
+	r.finish(r.id, queue.Outcome{Error: &e, Record: &queue.OpaqueRecord{Blob: "failed"}})
 }
 
 func (r *functionRig) after(d int64) {
@@ -350,7 +350,7 @@ func TestFunction_countsTowardsTheQuota(t *testing.T) {
 	for want, o := range map[string]queue.Outcome{string(command.CodeQuota): {OK: true, Defer: &forSignals}, "E": {Error: &queue.Error{Type: "E"}}} {
 		r := newFunctionRig(t)
 		r.limits("default", map[command.Quota]int64{command.QuotaBytes: 1000})
-		o.Record = &queue.Record{Data: make([]byte, 1000), Code: []string{"code"}}
+		o.Record = &queue.OpaqueRecord{Data: make([]byte, 1000), Code: []string{"code"}}
 		if r.finish(r.id, o); r.state(1).Error.Type != want || r.m.Referenced("code") {
 			t.Errorf("%+v", r.state(1))
 		}
@@ -392,7 +392,7 @@ func TestFunction_doesNotGrowWithItsSteps(t *testing.T) {
 	for n := byte(1); n <= 250; n++ {
 		child := childRun(n, 1, "mod")
 		child.TTL = 0
-		r.finish(r.id, queue.Outcome{OK: true, LogLen: int64(n % 3), Defer: &queue.Deferral{Wait: []queue.ID{child.ID}}, Record: &queue.Record{Blob: fmt.Sprint(n)}},
+		r.finish(r.id, queue.Outcome{OK: true, LogLen: int64(n % 3), Defer: &queue.Deferral{Wait: []queue.ID{child.ID}}, Record: &queue.OpaqueRecord{Blob: fmt.Sprint(n)}},
 			child)
 		r.finish(child.ID.Plus(1), done("1"))
 		records = append(records, len(r.sink)+len(r.m.Blobs()))
@@ -412,7 +412,7 @@ func TestFunction_sleepsInLittleMemory(t *testing.T) {
 	}
 	r, before := newRig(t), heap()
 	s := r.worker("w", 1)
-	record := &queue.Record{Data: make([]byte, 300), Code: []string{fmt.Sprintf("%071d", 1), fmt.Sprintf("%071d", 2), fmt.Sprintf("%071d", 3)}}
+	record := &queue.OpaqueRecord{Data: make([]byte, 300), Code: []string{fmt.Sprintf("%071d", 1), fmt.Sprintf("%071d", 2), fmt.Sprintf("%071d", 3)}}
 	for i := range n {
 		a := r.submit(1, func(_ *queue.Spec, c *command.Call) { c.ID = manyID(i) }).Effects.Assigned[0]
 		r.complete(s, a, queue.Outcome{OK: true, Defer: &queue.Deferral{After: 1e15, Signals: []string{"paid"}}, Record: record})

@@ -105,7 +105,7 @@ func (g *generator) calls(namespace string, limit int) command.Calls {
 			n := rapid.IntRange(0, 30).Draw(g.t, "client id")
 			call.Client = &queue.ClientID{Text: fmt.Sprint("c", n), Call: [16]byte{byte(rapid.IntRange(0, 1).Draw(g.t, "call"))}, Reuse: n%3 == 0}
 		}
-		g.pace(&call)
+		g.maybeThrottle(&call)
 		if dead := g.dead(); len(dead) > 0 && g.pick("replay", "no", "yes") == "yes" {
 			call.RetryOf = rapid.SampledFrom(dead).Draw(g.t, "dead")
 		} else if len(g.ids) > 0 && g.pick("retry", "no", "no", "no", "yes") == "yes" {

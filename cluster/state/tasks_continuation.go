@@ -64,7 +64,7 @@ func (s *storedReplayLog) uncount(lg *ledger, namespace string) {
 }
 
 // replace stores another record of a task, or none if r is nil.
-func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.Record) {
+func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.OpaqueRecord) {
 	old, key := *s, keys.ByID(kind, t.id)
 	if *s = (storedReplayLog{}); r != nil {
 		value := r.Append(nil)

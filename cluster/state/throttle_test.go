@@ -13,8 +13,8 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// pace sometimes adds a debounce or throttle key to a call.
-func (g *generator) pace(call *command.Call) {
+// maybeThrottle sometimes adds a debounce or throttle key to a call.
+func (g *generator) maybeThrottle(call *command.Call) {
 	switch g.pick("pace", "no", "no", "no", "debounce", "throttle", "shadow") {
 	case "debounce":
 		call.Debounce = command.Debounce{Key: g.pick("debouncekey", "d", "e"), Wait: rapid.Int64Range(1, 3e9).Draw(g.t, "wait")}

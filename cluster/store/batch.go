@@ -12,7 +12,7 @@ import (
 // batch holds the changes of one checkpoint. They take effect all or not at
 // all.
 type batch struct {
-	ops   []record
+	ops   []mutation
 	bytes int64
 	// values tracks the large values on disk, whose pieces are written and
 	// deleted with their keys.
@@ -22,13 +22,13 @@ type batch struct {
 func (b *batch) put(key, value []byte) { b.values.put(b, key, value) }
 func (b *batch) delete(key []byte)     { b.values.delete(b, key) }
 
-func (b *batch) add(r record) {
+func (b *batch) add(r mutation) {
 	b.ops = append(b.ops, r)
 	b.bytes += opBytes(r)
 }
 
 // opBytes returns an upper bound for the bytes that Badger counts for a change.
-func opBytes(r record) int64 { return int64(len(r.key) + len(r.value) + 16) }
+func opBytes(r mutation) int64 { return int64(len(r.key) + len(r.value) + 16) }
 
 // commit writes and syncs a batch. It returns the Badger version at which the
 // batch is complete.
@@ -44,7 +44,7 @@ func (s *Store) fits(keys int, bytes int64) bool {
 	return int64(keys)+2 < s.db.MaxBatchCount() && bytes+64 < s.db.MaxBatchSize()
 }
 
-func (s *Store) commitTxn(ops []record, version uint64) error {
+func (s *Store) commitTxn(ops []mutation, version uint64) error {
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
 	defer txn.Discard()
 	for i := range ops {
@@ -95,12 +95,12 @@ func redoKey(part uint32) []byte {
 	return binary.BigEndian.AppendUint32(ownKey(ownRedo), part)
 }
 
-func (s *Store) commitLarge(ops []record, version uint64) (uint64, error) {
-	var parts []record
+func (s *Store) commitLarge(ops []mutation, version uint64) (uint64, error) {
+	var parts []mutation
 	for rest := ops; len(rest) > 0; {
 		var body []byte
 		body, rest = encodeOps(rest)
-		parts = append(parts, record{key: redoKey(uint32(len(parts))), value: body})
+		parts = append(parts, mutation{key: redoKey(uint32(len(parts))), value: body})
 	}
 	version, err := s.commitParts(parts, version)
 	if err != nil {
@@ -108,7 +108,7 @@ func (s *Store) commitLarge(ops []record, version uint64) (uint64, error) {
 	}
 	marker := binary.AppendUvarint([]byte{redoFormat}, uint64(len(parts)))
 	version++
-	if err := s.commitTxn([]record{{key: ownKey(ownRedo), value: marker}}, version); err != nil {
+	if err := s.commitTxn([]mutation{{key: ownKey(ownRedo), value: marker}}, version); err != nil {
 		return 0, err
 	}
 	s.opt.seam("marked")
@@ -116,7 +116,7 @@ func (s *Store) commitLarge(ops []record, version uint64) (uint64, error) {
 }
 
 // carryOut applies the changes of a marked batch.
-func (s *Store) carryOut(ops []record, parts int, version uint64) (uint64, error) {
+func (s *Store) carryOut(ops []mutation, parts int, version uint64) (uint64, error) {
 	version, err := s.commitParts(ops, version)
 	if err != nil {
 		return 0, err
@@ -125,18 +125,18 @@ func (s *Store) carryOut(ops []record, parts int, version uint64) (uint64, error
 	// Delete the marker first and on its own. A marker without its parts would
 	// count as damage.
 	version++
-	if err := s.commitTxn([]record{{key: ownKey(ownRedo), deleted: true}}, version); err != nil {
+	if err := s.commitTxn([]mutation{{key: ownKey(ownRedo), deleted: true}}, version); err != nil {
 		return 0, err
 	}
-	gone := make([]record, parts)
+	gone := make([]mutation, parts)
 	for i := range gone {
-		gone[i] = record{key: redoKey(uint32(i)), deleted: true}
+		gone[i] = mutation{key: redoKey(uint32(i)), deleted: true}
 	}
 	return s.commitParts(gone, version)
 }
 
 // commitParts writes changes in as many transactions as necessary.
-func (s *Store) commitParts(ops []record, version uint64) (uint64, error) {
+func (s *Store) commitParts(ops []mutation, version uint64) (uint64, error) {
 	for len(ops) > 0 {
 		n, bytes := 0, int64(0)
 		for n < len(ops) && s.fits(n+1, bytes+opBytes(ops[n])) {
@@ -162,11 +162,11 @@ func (s *Store) recoverLarge() error {
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
-	var parts, ops []record
+	var parts, ops []mutation
 	it := s.iterate(s.version, bounds{prefix: ownKey(ownRedo), from: redoKey(0)})
 	defer it.Close()
 	for ; it.Valid(); it.Next() {
-		parts = append(parts, record{key: it.Item().KeyCopy(nil), deleted: true})
+		parts = append(parts, mutation{key: it.Item().KeyCopy(nil), deleted: true})
 		body, err := it.Item().ValueCopy(nil)
 		if err == nil && marker != nil {
 			ops, err = decodeOps(body, ops)
@@ -190,7 +190,7 @@ func (s *Store) recoverLarge() error {
 }
 
 // encodeOps encodes changes up to the size of a part and returns the rest.
-func encodeOps(ops []record) (body []byte, rest []record) {
+func encodeOps(ops []mutation) (body []byte, rest []mutation) {
 	body = []byte{redoFormat}
 	for len(ops) > 0 && len(body) < redoPart && (len(body) == 1 || len(body)+len(ops[0].value) < redoPart) {
 		r := ops[0]
@@ -207,13 +207,13 @@ func encodeOps(ops []record) (body []byte, rest []record) {
 	return body, ops
 }
 
-func decodeOps(body []byte, ops []record) ([]record, error) {
+func decodeOps(body []byte, ops []mutation) ([]mutation, error) {
 	if len(body) == 0 || body[0] != redoFormat {
 		return nil, errors.New("a part of a large checkpoint has an unknown format")
 	}
 	r := reader{b: body[1:]}
 	for len(r.b) > 0 {
-		op := record{key: r.bytes(r.uint())}
+		op := mutation{key: r.bytes(r.uint())}
 		if n := r.uint(); n == 0 {
 			op.deleted = true
 		} else {

@@ -74,7 +74,7 @@ func TestCommit_largerThanATransaction(t *testing.T) {
 		expect(t, r, "k00000", "after")
 	}
 	// Parts without a marker are deleted.
-	if _, err := s.commitParts([]record{{key: redoKey(0), value: []byte{redoFormat, 1, 'x', 2, 'y'}}}, s.version); err != nil {
+	if _, err := s.commitParts([]mutation{{key: redoKey(0), value: []byte{redoFormat, 1, 'x', 2, 'y'}}}, s.version); err != nil {
 		t.Fatal(err)
 	}
 	mustClose(t, s)

@@ -65,7 +65,7 @@ func (s *Store) fail(err error) {
 // write writes a generation, its metadata and the deletion of some expired
 // records to Badger, all or none. It returns once they are synced.
 func (s *Store) write(g *generation) (w Written, err error) {
-	b := &batch{ops: make([]record, 0, len(g.records)+16), values: &s.values}
+	b := &batch{ops: make([]mutation, 0, len(g.records)+16), values: &s.values}
 	for i, r := range g.records {
 		giveWay(i)
 		if !r.deleted {
@@ -98,8 +98,8 @@ func (s *Store) write(g *generation) (w Written, err error) {
 
 // giveWay lets other goroutines run after every few hundred records [about 0.5 ms]. Go would
 // let them wait for 10 ms, and those of an urgent task need a processor many times.
-func giveWay(record int) {
-	if record%256 == 255 {
+func giveWay(mutation int) {
+	if mutation%256 == 255 {
 		runtime.Gosched()
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// record is the new value of a key, or its deletion. Its slices point into an
+// mutation is the new value of a key, or its deletion. Its slices point into an
 // arena's chunk and never change.
-type record struct {
+type mutation struct {
 	key, value []byte
 	deleted    bool
 }
@@ -33,7 +33,7 @@ const recordCost = 48
 // checkpoints. It is filled while the store's lock is held, and never changes after
 // it is closed.
 type generation struct {
-	records  []record
+	records  []mutation
 	at       map[string]int32 // maps keys to indexes in records; the keys alias the arena
 	kinds    []kindRecords
 	expiries []expiry
@@ -56,10 +56,10 @@ type kindRecords struct {
 
 // newGeneration returns an empty generation with space for this number of keys.
 func newGeneration(keys int) *generation {
-	return &generation{records: make([]record, 0, keys), at: make(map[string]int32, keys), done: make(chan struct{})}
+	return &generation{records: make([]mutation, 0, keys), at: make(map[string]int32, keys), done: make(chan struct{})}
 }
 
-func (g *generation) add(r record) {
+func (g *generation) add(r mutation) {
 	if i, ok := g.at[unsafe.String(unsafe.SliceData(r.key), len(r.key))]; ok {
 		g.bytes += len(r.value) - len(g.records[i].value)
 		g.records[i] = r
@@ -75,13 +75,13 @@ func (g *generation) add(r record) {
 
 // get returns the record of a key. ok is false if this generation does not
 // contain the key.
-func (g *generation) get(key []byte) (r record, ok bool) {
+func (g *generation) get(key []byte) (r mutation, ok bool) {
 	if g == nil {
-		return record{}, false
+		return mutation{}, false
 	}
 	i, ok := g.at[string(key)]
 	if !ok {
-		return record{}, false
+		return mutation{}, false
 	}
 	return g.records[i], true
 }
@@ -100,7 +100,7 @@ func (g *generation) kind(key []byte) *kindRecords {
 
 // collect appends the records whose keys are in the bounds, in no particular
 // order.
-func (g *generation) collect(dst []record, in bounds) []record {
+func (g *generation) collect(dst []mutation, in bounds) []mutation {
 	if g == nil {
 		return dst
 	}
@@ -120,14 +120,14 @@ func (g *generation) collect(dst []record, in bounds) []record {
 
 // overlay sorts records for a scan. If a key occurs several times, the first
 // record in the list remains.
-func overlay(list []record, reverse bool) []record {
-	slices.SortStableFunc(list, func(a, b record) int {
+func overlay(list []mutation, reverse bool) []mutation {
+	slices.SortStableFunc(list, func(a, b mutation) int {
 		if reverse {
 			a, b = b, a
 		}
 		return bytes.Compare(a.key, b.key)
 	})
-	return slices.CompactFunc(list, func(a, b record) bool { return bytes.Equal(a.key, b.key) })
+	return slices.CompactFunc(list, func(a, b mutation) bool { return bytes.Equal(a.key, b.key) })
 }
 
 // arena copies keys and values into chunks. So a generation does not keep log

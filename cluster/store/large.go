@@ -57,7 +57,7 @@ type largeValue struct {
 func (l *largeValues) put(b *batch, key, value []byte) {
 	old, replaced := l.byKey[string(key)]
 	if len(value) <= l.plain && !bytes.HasPrefix(value, largeMark) {
-		b.add(record{key: key, value: value})
+		b.add(mutation{key: key, value: value})
 		if replaced {
 			l.drop(b, key, old)
 		}
@@ -67,14 +67,14 @@ func (l *largeValues) put(b *batch, key, value []byte) {
 	v := largeValue{number: l.last}
 	ref := binary.BigEndian.AppendUint64(bytes.Clone(largeMark), v.number)
 	ref = binary.AppendUvarint(ref, uint64(len(value)))
-	b.add(record{key: pieceKey(v.number, 0), value: key})
+	b.add(mutation{key: pieceKey(v.number, 0), value: key})
 	for len(value) > 0 {
 		n := min(len(value), l.piece)
 		v.pieces++
-		b.add(record{key: pieceKey(v.number, v.pieces), value: value[:n]})
+		b.add(mutation{key: pieceKey(v.number, v.pieces), value: value[:n]})
 		value = value[n:]
 	}
-	b.add(record{key: key, value: ref})
+	b.add(mutation{key: key, value: ref})
 	if replaced {
 		l.drop(b, key, old)
 	}
@@ -83,7 +83,7 @@ func (l *largeValues) put(b *batch, key, value []byte) {
 
 // delete adds the changes that delete a key and its value.
 func (l *largeValues) delete(b *batch, key []byte) {
-	b.add(record{key: key, deleted: true})
+	b.add(mutation{key: key, deleted: true})
 	if old, ok := l.byKey[string(key)]; ok {
 		l.drop(b, key, old)
 	}
@@ -91,7 +91,7 @@ func (l *largeValues) delete(b *batch, key []byte) {
 
 func (l *largeValues) drop(b *batch, key []byte, old largeValue) {
 	for place := range old.pieces + 1 {
-		b.add(record{key: pieceKey(old.number, place), deleted: true})
+		b.add(mutation{key: pieceKey(old.number, place), deleted: true})
 	}
 	delete(l.byKey, string(key))
 }

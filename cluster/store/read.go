@@ -87,7 +87,7 @@ type Scanner struct {
 	store   *Store
 	in      bounds
 	version uint64
-	open    []record // of the open generation
+	open    []mutation // of the open generation
 	flight  *generation
 	release func()
 }
@@ -167,7 +167,7 @@ func (s *Store) loadOne(version uint64, prefix []byte, fn func(key, value []byte
 
 // mergeNext returns the next key from the overlay and Badger. If both have the
 // key, the overlay's record is used.
-func mergeNext(it *cursor, list *[]record, reverse bool) (key, value []byte, ok bool, err error) {
+func mergeNext(it *cursor, list *[]mutation, reverse bool) (key, value []byte, ok bool, err error) {
 	for len(*list) > 0 {
 		r := (*list)[0]
 		if it.Valid() {

@@ -41,7 +41,7 @@ type Store struct {
 	turn chan struct{}
 	// pending, expiring and arena belong to the holder of the turn. They
 	// contain the changes of the current entry.
-	pending  []record
+	pending  []mutation
 	expiring []expiry
 	arena    arena
 	rewound  bool // pending replaces the open generation
@@ -114,13 +114,13 @@ func (s *Store) Begin() { s.turn <- struct{}{} }
 // size, because everything in the log must be stored.
 func (s *Store) Put(key, value []byte) {
 	mustBeForeign(key)
-	s.pending = append(s.pending, record{key: s.arena.copy(key), value: s.arena.copy(value)})
+	s.pending = append(s.pending, mutation{key: s.arena.copy(key), value: s.arena.copy(value)})
 }
 
 // Delete implements keys.Sink. It copies its argument.
 func (s *Store) Delete(key []byte) {
 	mustBeForeign(key)
-	s.pending = append(s.pending, record{key: s.arena.copy(key), deleted: true})
+	s.pending = append(s.pending, mutation{key: s.arena.copy(key), deleted: true})
 }
 
 // Expire implements keys.Sink. It cannot be undone: the keys are deleted even

@@ -64,7 +64,7 @@ const (
 
 // sizes returns upper bounds for the size of changes in a log and in a
 // memtable.
-func sizes(ops []record) (wal, mem int64) {
+func sizes(ops []mutation) (wal, mem int64) {
 	for i := range ops {
 		n := int64(len(ops[i].key) + len(ops[i].value))
 		wal += n + walCost

@@ -183,7 +183,7 @@ func (c *recordCalls) Save(ctx context.Context, task queue.ID, fence queue.Fence
 // OpenedRecord is a decrypted record. It contains whatever its function has seen.
 type OpenedRecord struct {
 	Data    []byte         // for host.Attempt.Record
-	Code    []string       // see queue.Record
+	Code    []string       // see queue.OpaqueRecord
 	Keys    recordkey.Ring // decrypt the code
 	Secrets []string       // that the function has read
 }

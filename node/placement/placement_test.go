@@ -59,7 +59,7 @@ func waitingFunction(_ context.Context, a *host.Attempt) queue.Outcome {
 	if a.Inspect {
 		return queue.Outcome{OK: true, Result: fmt.Appendf(nil, `[{"file":"job.py","line":%d}]`, len(a.Record))}
 	}
-	return queue.Outcome{OK: true, Defer: &queue.Deferral{Signals: []string{"go"}}, Record: &queue.Record{Data: make([]byte, peer.MaxFrame)}}
+	return queue.Outcome{OK: true, Defer: &queue.Deferral{Signals: []string{"go"}}, Record: &queue.OpaqueRecord{Data: make([]byte, peer.MaxFrame)}}
 }
 
 func TestRouter_runsCodeOnlyWhereItsNamespaceIsServed(t *testing.T) {

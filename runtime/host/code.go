@@ -70,7 +70,7 @@ func (c *child) hasCodeFor(j *job) bool {
 	return j.a.Module.saved == nil || j.a.Module.saved.ID == c.code.ID
 }
 
-func (c *child) tellCode(j *job) {
+func (c *child) reportCode(j *job) {
 	if c.code != nil && j.a.OnCode != nil && j.a.Module.saved == nil {
 		c.m.ready.lease.linger()
 		j.a.OnCode(c.code)

@@ -32,7 +32,7 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 		j.a, j.extended = &longer, true
 	}
 	if q.Op == frame.OpExtendRecord {
-		c.tellCode(j)
+		c.reportCode(j)
 	}
 	j.a.OnHostCall(q.Op, q.Data, func(code int64, data []byte) {
 		if len(data) > frame.MaxReply {

@@ -113,7 +113,7 @@ func (l *loop) result(c *child, r *frame.Result, cl *claim) bool {
 	c.beganAt = l.now
 	c.m.failures = 0
 	if len(r.Record) > 0 {
-		c.tellCode(j)
+		c.reportCode(j)
 	}
 	if cl != nil {
 		h := l.h
@@ -190,7 +190,7 @@ func (l *loop) logEnd(c *child, e *frame.LogEnd) bool {
 	g := c.logOf(e.Seq)
 	if len(e.Data) == 0 {
 		known := g.cut
-		g.tellCut(j.a)
+		g.logTruncation(j.a)
 		return !known
 	}
 	if g.bytes+int64(len(e.Data)) > j.a.maxLog() {
@@ -200,9 +200,9 @@ func (l *loop) logEnd(c *child, e *frame.LogEnd) bool {
 	return true
 }
 
-// tellCut adds a line to the log that says that the following bytes are missing
+// logTruncation adds a line to the log that says that the following bytes are missing
 // for now.
-func (g *logState) tellCut(a *Attempt) {
+func (g *logState) logTruncation(a *Attempt) {
 	if !g.cut {
 		g.cut = true
 		a.OnLog([]byte("\n" + truncatedTag + " the log is longer than " + size(a.maxLog()) + "; its end follows after the attempt\n"))
@@ -214,7 +214,7 @@ func (g *logState) tellCut(a *Attempt) {
 func (g *logState) end(a *Attempt, e *frame.LogEnd) {
 	g.ended = true
 	if e.Missing > 0 {
-		g.tellCut(a)
+		g.logTruncation(a)
 		a.OnLog([]byte(truncatedTag + " " + strconv.FormatInt(e.Missing, 10) + " bytes omitted\n"))
 	}
 	a.OnLog(e.Data)

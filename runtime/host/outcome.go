@@ -60,11 +60,11 @@ func outcome(a *Attempt, r *frame.Result) queue.Outcome {
 	return o
 }
 
-func recordOf(r *frame.Result) *queue.Record {
+func recordOf(r *frame.Result) *queue.OpaqueRecord {
 	if len(r.Record) == 0 {
 		return nil
 	}
-	return &queue.Record{Data: r.Record}
+	return &queue.OpaqueRecord{Data: r.Record}
 }
 
 // failure returns the error for a failed attempt.

@@ -65,7 +65,7 @@ func visit(t *testing.T, h *Host, a *Attempt) (snapshots, logs int, unsaved []in
 	var last []byte
 	input, o := a.Input, run(t, h, a)
 	for ; o.Defer != nil; o = run(t, h, a) {
-		var r record.Record
+		var r record.Continuation
 		if err := r.Decode(o.Record.Data); err != nil {
 			t.Fatal(err)
 		}

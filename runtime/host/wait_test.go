@@ -45,7 +45,7 @@ func TestWait_keepsVariablesAndRepeatsNothing(t *testing.T) {
 func TestWait_failsWithAWrongRecord(t *testing.T) {
 	h := newLanguageHost(t)
 	a := call(waitsModule(t, h), "steps", `{"args":[6]}`)
-	var records [5]record.Record // the last has a snapshot, and on a slow machine all do
+	var records [5]record.Continuation // the last has a snapshot, and on a slow machine all do
 	for i := range records {
 		o := run(t, h, a)
 		if a = continued(a, &o, `{}`); records[i].Decode(a.Record) != nil {
@@ -55,12 +55,12 @@ func TestWait_failsWithAWrongRecord(t *testing.T) {
 	var fromStart record.Log
 	fromStart.Reset(true)
 	fromStart.Bytes(record.Envelope, []byte(`{"args":[6]}`))
-	for name, spoil := range map[string]func(*record.Record){
-		"another image": func(r *record.Record) { r.Origin = []byte{1} },
-		"another log":   func(r *record.Record) { r.Log = fromStart.Compressed() },
-		"no snapshot":   func(r *record.Record) { r.Snapshot = nil },
-		"cut snapshot":  func(r *record.Record) { r.Snapshot = r.Snapshot[:len(r.Snapshot)/2] },
-		"no stack":      func(r *record.Record) { r.Frames = nil },
+	for name, spoil := range map[string]func(*record.Continuation){
+		"another image": func(r *record.Continuation) { r.Origin = []byte{1} },
+		"another log":   func(r *record.Continuation) { r.Log = fromStart.Compressed() },
+		"no snapshot":   func(r *record.Continuation) { r.Snapshot = nil },
+		"cut snapshot":  func(r *record.Continuation) { r.Snapshot = r.Snapshot[:len(r.Snapshot)/2] },
+		"no stack":      func(r *record.Continuation) { r.Frames = nil },
 	} {
 		r, wrong := records[4], *a
 		spoil(&r)

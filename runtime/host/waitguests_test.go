@@ -17,7 +17,7 @@ import (
 func takeSteps(t *testing.T, a *Attempt, place string, hosts ...*Host) bool {
 	t.Helper()
 	var logged string
-	var r record.Record
+	var r record.Continuation
 	o := run(t, hosts[0], a)
 	for i := 1; o.Defer != nil; i++ {
 		if err := r.Decode(o.Record.Data); err != nil || time.Duration(o.Defer.After) < 59*time.Minute || len(o.Defer.Signals) > 1 {

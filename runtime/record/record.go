@@ -12,8 +12,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Record is the state of a function. All its parts can be empty.
-type Record struct {
+// Continuation is a decoded record: the state from which a durable function resumes. All its parts can be empty.
+type Continuation struct {
 	// Origin leads to the memory with which the function has started. For a script, it identifies the image. For another
 	// module, it is the log of its initialization.
 	Origin []byte
@@ -21,19 +21,19 @@ type Record struct {
 	Snapshot, Frames []byte
 	// Log has the host's answers since the snapshot, or since the start. It is compressed; see Log.Start.
 	Log []byte
-	// Outside is what the sandbox has for the function, such as the state of its streams.
-	Outside []byte
-	// Marks says where the log continues in PostgreSQL.
-	Marks []byte
+	// HostState is the function's state outside the guest's memory, such as the state of its streams.
+	HostState []byte
+	// CommitMarkers says where the log continues in PostgreSQL.
+	CommitMarkers []byte
 }
 
 // parts returns the parts by their numbers.
-func (r *Record) parts() []*[]byte {
-	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.Outside, &r.Marks}
+func (r *Continuation) parts() []*[]byte {
+	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.HostState, &r.CommitMarkers}
 }
 
 // Append encodes the record. Another one can follow, whose parts then replace those of the first.
-func (r *Record) Append(b []byte) []byte {
+func (r *Continuation) Append(b []byte) []byte {
 	for number, part := range r.parts() {
 		if len(*part) > 0 {
 			b = appendBytes(append(b, byte(number)), *part)
@@ -46,7 +46,7 @@ func (r *Record) Append(b []byte) []byte {
 const ErrDamaged = Diverged("the record is damaged, or needs a newer version of Windrow")
 
 // Decode adds the parts in b to the record. They alias b.
-func (r *Record) Decode(b []byte) error {
+func (r *Continuation) Decode(b []byte) error {
 	for in := (reader{rest: b}); len(in.rest) > 0; {
 		number, part := in.number(), in.bytes()
 		if in.failed || number >= uint64(len(r.parts())) {

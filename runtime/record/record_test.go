@@ -61,11 +61,11 @@ func TestLog_replaysOnlyTheSameCalls(t *testing.T) {
 	first, _ := play(&l, 1, "a", 5)
 	stored, position := l.Compressed(), l.Len()
 	second, _ := play(&l, 1, "a", 6)
-	mark := l.Since(position, []byte("state"))
+	marker := l.Since(position, []byte("state"))
 	start := func() {
 		t.Helper()
 		err := l.Start(stored)
-		if data, more := l.Extend(mark); errors.Join(err, more) != nil || string(data) != "state" {
+		if data, more := l.Extend(marker); errors.Join(err, more) != nil || string(data) != "state" {
 			t.Fatal(data, err, more)
 		}
 	}
@@ -90,7 +90,7 @@ func TestLog_replaysOnlyTheSameCalls(t *testing.T) {
 func FuzzRecord(f *testing.F) {
 	f.Add([]byte{64, 1, 7, 8, 2, 1, 2})
 	f.Fuzz(func(_ *testing.T, b []byte) {
-		_ = new(Record).Decode(b)
+		_ = new(Continuation).Decode(b)
 		for _, b := range [][]byte{b, compress(b)} {
 			var l Log
 			_ = Restore(b, func(uint64, []uint64) ([]byte, error) { return make([]byte, 64), nil })

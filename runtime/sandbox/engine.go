@@ -99,7 +99,7 @@ func (e *engine) link(ctx context.Context, r *runner) error {
 		Export("read")
 	if r.script {
 		w.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(r.threads.hostSwitch), repeat(api.ValueTypeI32, 1), nil).Export("switch")
-		if err := r.function.stack.link(ctx, e.rt); err != nil {
+		if err := r.continuation.stack.link(ctx, e.rt); err != nil {
 			return fmt.Errorf("set up the functions that save the stack: %w", err)
 		}
 	}
@@ -153,12 +153,12 @@ func (e *engine) base(r *runner) wazero.ModuleConfig {
 		WithFSConfig(mount(r.files)).
 		// wazero's default source seeds a generator for every instance, which
 		// would take half of a child's time.
-		WithRandSource(&r.function).
+		WithRandSource(&r.continuation).
 		WithWalltime(func() (seconds int64, nanoseconds int32) {
-			now := r.function.wallClock()
+			now := r.continuation.wallClock()
 			return now / 1e9, int32(now % 1e9)
 		}, 1000).
-		WithNanotime(r.function.monotonicClock, 1).
+		WithNanotime(r.continuation.monotonicClock, 1).
 		WithNanosleep(r.sleep).
 		WithOsyield(func() {})
 }

@@ -26,7 +26,7 @@ func (r *runner) askQuietly(q *frame.HostCall) (err error) {
 // askFor is like ask. If the call opens a stream, it also receives the descriptor.
 func (r *runner) askFor(q *frame.HostCall) uint64 {
 	switch {
-	case r.host.asks.wait != nil && q.Op != abi.OpShare:
+	case r.host.requests.wait != nil && q.Op != abi.OpShare:
 		return r.refuse(abi.CodeMoment, "this attempt has already deferred its task: return 0 now")
 	case r.attempt.Describe, r.attempt.Load:
 		return r.refuse(abi.CodeMoment, errNoTask)

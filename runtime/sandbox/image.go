@@ -29,7 +29,7 @@ type image struct {
 	size    int64 // of the memory, in bytes
 	globals []global
 	random  goRandom
-	origin  []byte // see record.Record
+	origin  []byte // see record.Continuation
 	taken   int64  // time of the guest's monotonic clock in the image
 	behind  int64  // nanoseconds by which that clock is behind frame.Now
 	unused  int    // consecutive images that only one attempt has used

@@ -51,7 +51,7 @@ func (l *libraries) attach(r *runner, runtime api.Module) error {
 		}
 		return nil
 	})
-	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(&r.function)
+	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(&r.continuation)
 	for number, code := range r.engine.libraries {
 		mod, err := r.engine.rt.InstantiateModule(ctx, code, config)
 		if err != nil {

@@ -102,9 +102,9 @@ func (r *runner) wait(sub []byte) time.Duration {
 	if relative(sub) {
 		return time.Duration(min(at, 1<<63-1))
 	}
-	now := r.function.log.Number(record.MonotonicClock, r.image.now())
+	now := r.continuation.log.Number(record.MonotonicClock, r.image.now())
 	if binary.LittleEndian.Uint32(sub[16:]) == clockRealtime {
-		now = r.function.wallClock()
+		now = r.continuation.wallClock()
 	}
 	return max(0, time.Duration(min(at, 1<<63-1))-time.Duration(now))
 }
@@ -128,7 +128,7 @@ func putEvent(event, sub []byte, hasFiles bool) {
 // sleep suspends the guest for poll_oneoff, at most until its deadline. It reports
 // this to the parent, which lets another attempt compute in the meantime.
 func (r *runner) sleep(ns int64) {
-	if r.function.log.Replaying() {
+	if r.continuation.log.Replaying() {
 		return
 	}
 	r.page.SetWaiting(true)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
+
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -21,7 +22,7 @@ type hostState struct {
 	failed   []byte // argument of FAIL
 	archive  []byte // answer to the next FILES
 	toldSoft bool   // the guest knows that the soft time limit has passed
-	asks     sideRequests
+	requests sideRequests
 }
 
 // hostCall implements windrow.call(op, ptr, len) -> i64.
@@ -33,7 +34,7 @@ func (r *runner) hostCall(_ context.Context, mod api.Module, stack []uint64) {
 		stack[0] = r.refuse(abi.CodePointer, "the bytes are not in the guest's memory")
 		return
 	}
-	stack[0] = r.function.call(op, arg)
+	stack[0] = r.continuation.call(op, arg)
 	r.garbage.call()
 }
 
@@ -82,7 +83,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 	case abi.OpCommit:
 		return r.commitState()
 	case abi.OpDiscard:
-		r.host.asks.state = stateChanges{}
+		r.host.requests.state = stateChanges{}
 	case abi.OpDebug:
 		return r.refuse(abi.CodeMoment, "available only in a replay")
 	case abi.OpFiles:
@@ -110,7 +111,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 // still accepted. The first other request is refused if the guest does not know
 // of the limit yet. It can then finish with a deferral or a child run.
 func (r *runner) conclude(op int32, arg []byte) uint64 {
-	switch a := &r.host.asks; {
+	switch a := &r.host.requests; {
 	case a.wait != nil:
 		return r.refuse(abi.CodeMoment, "this attempt has already deferred its task: return 0 now")
 	case op == abi.OpOutput:
@@ -127,15 +128,15 @@ func (r *runner) conclude(op int32, arg []byte) uint64 {
 	var err error
 	switch op {
 	case abi.OpSpawn:
-		id, err = r.host.asks.spawn(arg)
+		id, err = r.host.requests.spawn(arg)
 	case abi.OpDefer:
-		err = r.host.asks.pause(arg)
+		err = r.host.requests.pause(arg)
 	case abi.OpWait:
-		err = r.function.request(arg)
+		err = r.continuation.request(arg)
 	case abi.OpReplace:
-		id, err = r.host.asks.replace(arg)
+		id, err = r.host.requests.replace(arg)
 	case abi.OpChange:
-		err = r.host.asks.state.change(arg)
+		err = r.host.requests.state.change(arg)
 	}
 	switch {
 	case errors.Is(err, errAsks), errors.Is(err, errStateSize):

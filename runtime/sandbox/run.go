@@ -45,18 +45,18 @@ type runner struct {
 	stdout output
 	log    log
 
-	attempt  *frame.Attempt
-	stop     stopper
-	garbage  garbage
-	began    time.Time
-	cpu      int64 // value of threadCPU at the end of the previous attempt or at the start of the batch
-	host     hostState
-	function function
-	streams  streams
-	entries  entries
-	threads  threads
-	linked   libraries
-	text     []byte // buffer for envelope
+	attempt      *frame.Attempt
+	stop         stopper
+	garbage      garbage
+	began        time.Time
+	cpu          int64 // value of threadCPU at the end of the previous attempt or at the start of the batch
+	host         hostState
+	continuation continuation
+	streams      streams
+	entries      entries
+	threads      threads
+	linked       libraries
+	text         []byte // buffer for envelope
 }
 
 // Environment variables of the guest.
@@ -73,9 +73,9 @@ func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.Sta
 	r.resumes = e.mod.ExportedFunctions()[resumeExport] != nil
 	r.memory.tell = page.SetMemory
 	r.files = newFiles(&r.memory)
-	r.function.r, r.files.log, r.log.muted = r, &r.function.log, r.function.repeats
-	if r.function.stack.entries = &r.entries; slices.Contains(os.Args, NameUnsaved) {
-		r.function.stack.unsaved, r.function.stack.imported = &r.log, uint32(len(e.mod.ImportedFunctions()))
+	r.continuation.r, r.files.log, r.log.muted = r, &r.continuation.log, r.continuation.repeats
+	if r.continuation.stack.entries = &r.entries; slices.Contains(os.Args, NameUnsaved) {
+		r.continuation.stack.unsaved, r.continuation.stack.imported = &r.log, uint32(len(e.mod.ImportedFunctions()))
 	}
 	r.ctx = experimental.WithMemoryAllocator(ctx, &r.memory)
 	// Each change copies the configuration, which takes 10% of a small attempt.
@@ -187,7 +187,7 @@ func (r *runner) end(kept, missing int64) {
 
 // make runs the guest and adds the outcome to the result.
 func (r *runner) make(res *frame.Result) {
-	if err := r.function.begin(r.attempt); err != nil {
+	if err := r.continuation.begin(r.attempt); err != nil {
 		r.classifyExit(res, err)
 		return
 	}
@@ -211,7 +211,7 @@ func (r *runner) make(res *frame.Result) {
 		}
 	}
 	r.classifyExit(res, err)
-	r.function.finish(res)
+	r.continuation.finish(res)
 }
 
 // errRegion is the error of an attempt whose memory cannot be reserved.
@@ -221,14 +221,14 @@ var errRegion = errors.New("no memory")
 // memory of its image, or a new one.
 func (r *runner) instance() (api.Module, error) {
 	if mod := r.image.mod; mod != nil {
-		same := r.script || !r.attempt.Describe && bytes.Equal(r.attempt.Args, r.args) && r.function.fits()
+		same := r.script || !r.attempt.Describe && bytes.Equal(r.attempt.Args, r.args) && r.continuation.fits()
 		if limit := r.limit(); same && r.image.fits(limit, &r.memory.region) {
 			if r.image.reset(&r.memory) == nil {
 				r.memory.again(limit)
 				return mod, nil
 			}
 		}
-		if !r.function.fits() {
+		if !r.continuation.fits() {
 			r.image.unused = 0 // the image was useful, but a waiting function needs its own
 		}
 		_ = r.close(mod) // nothing of it is used again
@@ -353,7 +353,7 @@ func (r *runner) callReactor(mod api.Module, entry string) error {
 		}
 	}
 	r.image.begun = true
-	return r.function.run(mod)
+	return r.continuation.run(mod)
 }
 
 // prepare takes the image of a new instance. Before that, the guest can do work, so that attempts do not repeat it.
@@ -363,13 +363,13 @@ func (r *runner) prepare(mod api.Module) error {
 	if r.image.wanted() {
 		wanted = 1
 	}
-	wanted = r.function.log.Number(record.Choice, wanted)
+	wanted = r.continuation.log.Number(record.Choice, wanted)
 	if wanted != 0 && mod.ExportedFunction(entry) != nil {
 		if err := r.enter(mod, entry); err != nil {
 			return err
 		}
 	}
-	r.function.initialized()
+	r.continuation.initialized()
 	if wanted != 0 && r.image.pages != nil {
 		r.image.capture(mod, &r.memory, !r.log.used && len(r.stdout.b) == 0 && !r.files.dirty)
 	}
@@ -434,7 +434,7 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	case r.host.failed != nil && (res.Exit == frame.ExitOK || res.Exit == frame.ExitCode):
 		res.Exit, res.Message = frame.ExitFail, r.host.failed
 	case res.Exit == frame.ExitOK:
-		if res.Requests = r.host.asks.text(); r.host.asks.wait == nil {
+		if res.Requests = r.host.requests.text(); r.host.requests.wait == nil {
 			res.Output = r.stdout.b
 		}
 	case r.memory.refused && (res.Exit == frame.ExitTrap || res.Exit == frame.ExitCode && res.Code != queue.ExitTempFail):

@@ -22,7 +22,7 @@ import (
 // withSharedFiles runs a guest with the files of its run, and passes on its changes if it succeeds. A language runtime does that
 // itself, because its files are in its own memory.
 func (r *runner) withSharedFiles(guest func() error) error {
-	shares := r.attempt.Shares || r.attempt.Inspect && r.function.log.CallFollows() // no other log begins with a call
+	shares := r.attempt.Shares || r.attempt.Inspect && r.continuation.log.CallFollows() // no other log begins with a call
 	if !shares || r.script {
 		return guest()
 	}
@@ -58,7 +58,7 @@ type sharedStream struct {
 }
 
 func (s *sharedStream) call(op int32, arg []byte) error {
-	if int64(s.r.function.call(op, arg)) < 0 {
+	if int64(s.r.continuation.call(op, arg)) < 0 {
 		return errors.New(string(s.r.host.waiting))
 	}
 	return nil

@@ -171,7 +171,7 @@ func (r *runner) readState(arg []byte) uint64 {
 	if err := json.Unmarshal(arg, &n); err != nil {
 		return r.refuse(abi.CodeArgument, `GET accepts {"key": TEXT, "shared": BOOL}: `+err.Error())
 	}
-	s := &r.host.asks.state
+	s := &r.host.requests.state
 	c := s.find(n)
 	if c != nil && c.Add == 0 {
 		return r.answer(c.Value)
@@ -206,7 +206,7 @@ func (r *runner) readState(arg []byte) uint64 {
 // commitState makes the changes take effect now. They are discarded if the cluster refuses
 // them.
 func (r *runner) commitState() uint64 {
-	s := &r.host.asks.state
+	s := &r.host.requests.state
 	if len(s.list) == 0 {
 		*s = stateChanges{}
 		return 0

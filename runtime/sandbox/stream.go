@@ -117,7 +117,7 @@ const errNothing = "no bytes have arrived in this time"
 // send sends bytes. Without wait, it sends those that the socket accepts now, and
 // returns their number.
 func (r *runner) send(stream uint32, b []byte, wait bool) uint64 {
-	s, marks := r.streams.sessions[stream], &r.function.marks
+	s, markers := r.streams.sessions[stream], &r.continuation.markers
 	if !s.Conn.IsOpen() && s.Lost && (s.Postgres != nil || s.MySQL != nil) {
 		r.logLine([]byte("[windrow: a database session could not be restored after the last wait or commit: connect again]"))
 	}
@@ -125,8 +125,8 @@ func (r *runner) send(stream uint32, b []byte, wait bool) uint64 {
 		return r.refuse(abi.CodeReset, errLost)
 	}
 	file, sent := r.streams.files[stream-1], 0
-	if marks.Hold(s, b) {
-		marks.held, sent = s, len(b)
+	if markers.Hold(s, b) {
+		markers.held, sent = s, len(b)
 	}
 	for sent < len(b) {
 		n, err := unix.Write(file, b[sent:])

@@ -146,8 +146,8 @@ func (*mysql) exchange(c Conn, packets []byte) error {
 	return ErrLost
 }
 
-// mysqlAsk sends packets and a ping. It returns all that arrives before the answer to the ping, and whether a transaction is open.
-func mysqlAsk(c Conn, out []byte) (in []byte, open bool, err error) {
+// mysqlRoundTrip sends packets and a ping. It returns all that arrives before the answer to the ping, and whether a transaction is open.
+func mysqlRoundTrip(c Conn, out []byte) (in []byte, open bool, err error) {
 	const pong, pongSize = "\x07\x00\x00\x01\x00\x00\x00", 11 // the status and the number of warnings follow
 	for out = append(out, 1, 0, 0, 0, mysqlPing); len(in) < pongSize || !bytes.HasPrefix(in[len(in)-pongSize:], []byte(pong)); {
 		unsent, p, err := c.Transfer(out)
@@ -176,7 +176,7 @@ func (m *mysql) save(s *Session) error {
 		s.Lost = true
 		return nil
 	}
-	rows, open, err := mysqlAsk(s.Conn, nil) // those that the driver has not read yet
+	rows, open, err := mysqlRoundTrip(s.Conn, nil) // those that the driver has not read yet
 	s.Unread = append(s.Unread, rows...)
 	s.Lost = m.unrestorable || m.foundRowsPending
 	switch {
@@ -191,7 +191,7 @@ func (m *mysql) save(s *Session) error {
 	case s.Lost:
 		return nil
 	}
-	rows, _, err = mysqlAsk(s.Conn, mysqlStatement("SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
+	rows, _, err = mysqlRoundTrip(s.Conn, mysqlStatement("SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
 	found := mysqlInsertID.FindSubmatch(rows)
 	if s.Lost = found == nil; !s.Lost {
 		m.InsertID = string(found[1])

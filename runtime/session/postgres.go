@@ -35,14 +35,14 @@ type postgres struct {
 
 // traffic is the state of one stream.
 type traffic struct {
-	out, in    splitter
-	status     byte   // of the transaction, at the last ReadyForQuery; 0 before the first
-	unanswered int    // number of these that are still to come
-	marks      string // see abi.ExactlyOnceParameter
-	extended   bool   // the last statement was a prepared one
-	oldStrings bool   // a backslash counts in all quoted texts
-	held       []byte // see Marks.Hold
-	scanned    int    // bytes of held that do not end a request
+	out, in     splitter
+	status      byte   // of the transaction, at the last ReadyForQuery; 0 before the first
+	unanswered  int    // number of these that are still to come
+	markerTable string // see abi.ExactlyOnceParameter
+	extended    bool   // the last statement was a prepared one
+	oldStrings  bool   // a backslash counts in all quoted texts
+	held        []byte // see CommitMarkers.Hold
+	scanned     int    // bytes of held that do not end a request
 }
 
 const (
@@ -116,7 +116,7 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 		if pg.Prepared == nil {
 			pg.Prepared = map[string][]byte{}
 		}
-		if len(pg.Prepared) < maxPrepared || first == "" || pg.marks != "" { // the server says if one is missing after a wait
+		if len(pg.Prepared) < maxPrepared || first == "" || pg.markerTable != "" { // the server says if one is missing after a wait
 			pg.Prepared[first] = bytes.Clone(m)
 		}
 	case 'C':
@@ -160,7 +160,7 @@ func bindNames(sql string, bind []byte) string {
 	})
 }
 
-// statements notes the functions that a text can call. It can leave out the statements that matter only for marks.
+// statements notes the functions that a text can call. It can leave out the statements that matter only for markers.
 func (pg *postgres) statements(sql string) []statement {
 	lower := strings.ToLower(sql)
 	if pg.functions == nil {
@@ -173,7 +173,7 @@ func (pg *postgres) statements(sql string) []statement {
 			pg.functions[strings.Clone(name)] = true
 		}
 	}
-	if pg.marks == "" && isPlain(strings.TrimPrefix(lower, "begin;")) {
+	if pg.markerTable == "" && isPlain(strings.TrimPrefix(lower, "begin;")) {
 		return nil
 	}
 	return statements(sql)
@@ -190,7 +190,7 @@ func (pg *postgres) received(p []byte) {
 			pg.unanswered = max(pg.unanswered-1, 0)
 		case len(m) > head:
 			if name, value, _ := bytes.Cut(m[head:len(m)-1], []byte{0}); string(name) == abi.ExactlyOnceParameter {
-				pg.marks = string(value)
+				pg.markerTable = string(value)
 			} else if string(name) == "standard_conforming_strings" {
 				pg.oldStrings = string(value) == "off"
 			}

@@ -73,7 +73,7 @@ type replaced struct{}
 
 func (replaced) Announce([]byte) error      { return errOvertaken }
 func (replaced) Progress() ([]byte, error)  { return nil, nil }
-func (replaced) Marked()                    {}
+func (replaced) Committed()                 {}
 func (replaced) Pause(time.Duration, error) {}
 
 // FuzzSession checks that no bytes of a guest or a server cause a panic. TestSessions in runtime/host has real ones.
@@ -84,7 +84,7 @@ func FuzzSession(f *testing.F) {
 	f.Add(start, append(message('S', "windrow.exactly_once\x00a b\x00"), ready...), message('Q', "DELETE\x00"), slices.Repeat(row, 5))
 	f.Add([]byte{}, []byte("\x01\x00\x00\x00\x0a"), append([]byte{32, 0, 0, 1}, make([]byte, 32)...), append([]byte{7, 0, 0, 1}, make([]byte, 7)...))
 	f.Fuzz(func(_ *testing.T, first, greeting, request, answer []byte) {
-		s, m := New(&peer{answer}, append([]byte{0}, first...)), Marks{Attempt: replaced{}}
+		s, m := New(&peer{answer}, append([]byte{0}, first...)), CommitMarkers{Attempt: replaced{}}
 		if s.Received(greeting); !m.Hold(s, request) {
 			s.Sent(request)
 		}

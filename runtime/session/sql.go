@@ -17,7 +17,7 @@ const (
 	rollsBack        // all of it
 	discards         // the state of the session, which is possible only outside of a transaction
 	copiesIn         // it asks the driver for data
-	unmarked         // it commits in a way that cannot have a mark
+	unmarked         // it commits in a way that cannot have a marker
 )
 
 // statement is what matters of a statement.

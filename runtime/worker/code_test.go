@@ -10,7 +10,7 @@ import (
 
 func TestReport_hasNoRecordWhoseBlobsMayBeGone(t *testing.T) {
 	for age, waits := range map[time.Duration]bool{time.Minute: true, RecordWithin: false} {
-		j := &job{storedAt: time.Now().Add(-age), outcome: &queue.Outcome{OK: true, Defer: &queue.Deferral{After: 1}, Record: &queue.Record{}}}
+		j := &job{storedAt: time.Now().Add(-age), outcome: &queue.Outcome{OK: true, Defer: &queue.Deferral{After: 1}, Record: &queue.OpaqueRecord{}}}
 		var r workerproto.Report
 		(&session{out: []*job{j}}).takeOut(&r)
 		if o := r.Results[0].Outcome; o.Waits() != waits || o.OK != waits {

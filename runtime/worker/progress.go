@@ -33,7 +33,7 @@ func (w *Worker) progressed(j *job, attempt uint32, b []byte) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	j.progress, j.untold = compact.Bytes(), true
+	j.progress, j.unreported = compact.Bytes(), true
 }
 
 // unheard reports whether there is progress that no heartbeat has carried.
@@ -42,18 +42,18 @@ func (t *session) unheard() bool {
 		return false
 	}
 	for _, j := range t.jobs {
-		if j.untold && j.phase == handed && j.begun() {
+		if j.unreported && j.phase == handed && j.begun() {
 			return true
 		}
 	}
 	return false
 }
 
-// retell sends all progress again on a new connection, because a new leader does not
+// resendProgress sends all progress again on a new connection, because a new leader does not
 // have it.
-func (t *session) retell() {
+func (t *session) resendProgress() {
 	for _, j := range t.jobs {
-		j.untold = j.progress != nil
+		j.unreported = j.progress != nil
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 // Host calls of the worker itself. No sandbox can make them.
 const (
 	OpRecordKey  int32 = 2000 + iota // returns the recordkey.Ring of the task's namespace
-	OpSaveRecord                     // an encoded queue.Record: replaces that of the task
+	OpSaveRecord                     // an encoded queue.OpaqueRecord: replaces that of the task
 )
 
 const (
@@ -33,8 +33,8 @@ const (
 // errNoKey reports that the servers have refused the key.
 var errNoKey = errors.New("the key for the records of functions is not available")
 
-// records encrypts, stores and loads the records of functions.
-type records struct {
+// recordStore encrypts, stores and loads the records of functions.
+type recordStore struct {
 	cfg  *Config
 	slow *sync.WaitGroup // of the worker
 	code host.CodeStore  // only loads. Each session stores its own, because the next one can belong to a restored cluster
@@ -43,14 +43,14 @@ type records struct {
 
 // knownKeys returns the keys of a job's namespace that its session has fetched last, or nil. They are
 // only for decrypting. The next session starts without any, because it can belong to a restored cluster.
-func (rs *records) knownKeys(j *job) recordkey.Ring {
+func (rs *recordStore) knownKeys(j *job) recordkey.Ring {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	return j.session.keys[j.namespace]
 }
 
 // fetchKeys asks a server for the current keys of a job's namespace.
-func (rs *records) fetchKeys(ctx context.Context, j *job) (recordkey.Ring, error) {
+func (rs *recordStore) fetchKeys(ctx context.Context, j *job) (recordkey.Ring, error) {
 	if rs.cfg.HostCalls == nil {
 		return nil, errNoKey
 	}
@@ -76,7 +76,7 @@ func (rs *records) fetchKeys(ctx context.Context, j *job) (recordkey.Ring, error
 }
 
 // open lets an attempt continue from an encoded record, with its code and its secrets.
-func (rs *records) open(ctx context.Context, j *job, a *host.Attempt, encoded []byte) *fault {
+func (rs *recordStore) open(ctx context.Context, j *job, a *host.Attempt, encoded []byte) *fault {
 	r, err := queue.DecodeRecord(encoded)
 	if err == nil && r.Blob != "" {
 		r.Data, err = rs.cfg.Blobs.Get(ctx, r.Blob)
@@ -106,12 +106,12 @@ func (rs *records) open(ctx context.Context, j *job, a *host.Attempt, encoded []
 
 // seal encrypts a record, and stores the blobs that it needs. It fetches the keys each time: the
 // attempt may have read a secret that was set after a rotation, which no earlier key may protect.
-func (rs *records) seal(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
+func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.OpaqueRecord, error) {
 	keys, err := rs.fetchKeys(ctx, j)
 	if err != nil {
 		return nil, err
 	}
-	r := &queue.Record{Data: keys.SealRecord(plain, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
+	r := &queue.OpaqueRecord{Data: keys.SealRecord(plain, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
 	if code := j.code.Load(); r.Code == nil && code != nil {
 		if r.Code, err = j.session.code.Save(ctx, rs.cfg.Blobs, keys, code); err != nil {
 			return nil, fmt.Errorf("store the code: %w", err)
@@ -128,7 +128,7 @@ func (rs *records) seal(ctx context.Context, j *job, plain []byte) (*queue.Recor
 }
 
 // sealWithRetries is seal for a record that the task needs.
-func (rs *records) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.Record, error) {
+func (rs *recordStore) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.OpaqueRecord, error) {
 	for try := 1; ; try++ {
 		r, err := rs.seal(ctx, j, plain)
 		outOfTries := try == recordTries || try >= keyTries && errors.Is(err, errNoKey)
@@ -142,7 +142,7 @@ func (rs *records) sealWithRetries(ctx context.Context, j *job, plain []byte) (*
 }
 
 // store replaces the record in an outcome with an encrypted one. It returns false if ctx has ended. life is that of the worker.
-func (rs *records) store(ctx, life context.Context, j *job) bool {
+func (rs *recordStore) store(ctx, life context.Context, j *job) bool {
 	var err error
 	switch o := j.outcome; {
 	case o.Record == nil:
@@ -157,8 +157,8 @@ func (rs *records) store(ctx, life context.Context, j *job) bool {
 }
 
 // sealFailed returns the record of a failed attempt, or nil if that takes long. The code is then still stored, for later failures.
-func (rs *records) sealFailed(life context.Context, j *job, plain []byte) *queue.Record {
-	sealed := make(chan *queue.Record, 1)
+func (rs *recordStore) sealFailed(life context.Context, j *job, plain []byte) *queue.OpaqueRecord {
+	sealed := make(chan *queue.OpaqueRecord, 1)
 	rs.slow.Go(func() {
 		ctx, cancel := context.WithTimeout(life, storeWithin)
 		defer cancel()
@@ -178,7 +178,7 @@ func (rs *records) sealFailed(life context.Context, j *job, plain []byte) *queue
 }
 
 // extend performs frame.OpExtendRecord.
-func (rs *records) extend(ctx context.Context, j *job, record, more []byte) (code int64, data []byte) {
+func (rs *recordStore) extend(ctx context.Context, j *job, record, more []byte) (code int64, data []byte) {
 	if len(record)+len(more) > frame.MaxRecord {
 		return abi.CodeSize, []byte("the record of the function is too large")
 	}

@@ -108,7 +108,7 @@ func (w *Worker) serve(ctx context.Context, link workerproto.Conn) error {
 	l := &activeConn{Conn: link, end: cancel}
 	w.mu.Lock()
 	t := w.session
-	t.retell()
+	t.resendProgress()
 	w.mu.Unlock()
 	var work sync.WaitGroup
 	for range reporters {
@@ -157,7 +157,7 @@ func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 		}
 		now := time.Now()
 		w.mu.Lock()
-		due := now.Sub(last) >= beatEvery || t.untold() || now.Sub(last) >= progressEvery && t.unheard()
+		due := now.Sub(last) >= beatEvery || t.hasUnreportedStart() || now.Sub(last) >= progressEvery && t.unheard()
 		b := workerproto.Heartbeat{Seq: l.seq.Load()}
 		if due {
 			b.Begun = t.running()

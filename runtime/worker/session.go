@@ -71,11 +71,11 @@ type job struct {
 	log        []byte // its log; only the host's goroutine writes it until done
 	logSent    int    // bytes of log that followers have received
 	trace      *trace // nil if the attempt belongs to no recorded trace
-	// progress is the attempt's newest progress. untold means that no heartbeat on this
+	// progress is the attempt's newest progress. unreported means that no heartbeat on this
 	// connection has carried it.
-	progress []byte
-	untold   bool
-	secrets  atomic.Pointer[redact.Exact] // that the attempt has received; nil for none
+	progress   []byte
+	unreported bool
+	secrets    atomic.Pointer[redact.Exact] // that the attempt has received; nil for none
 }
 
 // stop marks a job as killed. If the host already has it, its id is added to the list of
@@ -134,8 +134,8 @@ func (t *session) running() []workerproto.Begun {
 		}
 		j.told = true
 		b := workerproto.Begun{ID: j.id, Fence: j.fence, At: j.beganAt}
-		if j.untold && remaining > 0 {
-			b.Progress, j.untold = j.progress, false
+		if j.unreported && remaining > 0 {
+			b.Progress, j.unreported = j.progress, false
 			remaining -= len(b.Progress)
 		}
 		list = append(list, b)
@@ -143,8 +143,8 @@ func (t *session) running() []workerproto.Begun {
 	return list
 }
 
-// untold reports whether an attempt has begun that no heartbeat has reported.
-func (t *session) untold() bool {
+// hasUnreportedStart reports whether an attempt has begun that no heartbeat has reported.
+func (t *session) hasUnreportedStart() bool {
 	if t.handed == 0 {
 		return false
 	}

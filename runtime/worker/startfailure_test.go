@@ -113,7 +113,7 @@ func TestUnable_postponesAFunctionWithoutItsKey(t *testing.T) {
 	playing(t, func(t *testing.T, p *play) {
 		for n := 0; n < 100 && len(p.results()) == 0; n++ {
 			a := redelivered(1, n)
-			a.Payload = (&queue.Payload{Record: (&queue.Record{Data: []byte("sealed")}).Append(nil)}).Append(nil)
+			a.Payload = (&queue.Payload{Record: (&queue.OpaqueRecord{Data: []byte("sealed")}).Append(nil)}).Append(nil)
 			p.push(a)
 			pass(time.Second)
 		}

@@ -61,7 +61,7 @@ type Worker struct {
 	stopped chan struct{}   // closed when Run has returned
 	slow    sync.WaitGroup  // jobs that load or store values
 	ctx     context.Context // of Run
-	records records
+	records recordStore
 
 	mu          sync.Mutex
 	session     *session
@@ -90,7 +90,7 @@ func New(cfg Config) *Worker {
 		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), renewed: make(chan struct{}, 1),
 		quiet: make(chan struct{}, 1), empty: make(chan struct{}), leave: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	w.session, w.records = newSession(queue.Fence{}), records{cfg: &w.cfg, slow: &w.slow}
+	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow}
 	return w
 }
 

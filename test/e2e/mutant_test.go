@@ -49,7 +49,7 @@ var mutants = []mutant{
 	{"a worker that is cut off stops before others begin", []change{{"runtime/worker/worker.go",
 		"fenceAfter = 4 * time.Second", "fenceAfter = 400 * time.Second"}},
 		"TestPartitionedWorker", "first sandbox was killed|waited"},
-	{"a transaction commits exactly once", []change{{"runtime/sandbox/marks.go", "if from.Marks != nil &&", "if false &&"}},
+	{"a transaction commits exactly once", []change{{"runtime/sandbox/commitmarkers.go", "if from.CommitMarkers != nil &&", "if false &&"}},
 		"TestSessions ./runtime/host", "already exists|AssertionError"},
 	{"a tick fires once", []change{{"cluster/state/schedules.go",
 		"	sc.scheduleChanged(s)\n	s.seen, s.next = max(c.Expected, c.Tick), c.Next\n", "	sc.scheduleChanged(s)\n	s.seen = max(c.Expected, c.Tick)\n"}},

@@ -59,7 +59,7 @@ func (all *attempts) step(a *host.Attempt, o orders) queue.Outcome {
 		f.Cancelled = true
 		return f.wait('c', all.count)
 	case a.Number == 3 && f.Orders.Fails > 0:
-		return queue.Outcome{Error: &queue.Error{Type: "ValueError"}, Record: &queue.Record{Data: []byte("only for a replay")}}
+		return queue.Outcome{Error: &queue.Error{Type: "ValueError"}, Record: &queue.OpaqueRecord{Data: []byte("only for a replay")}}
 	case f.Step == 0:
 	case f.Orders.Waits[f.Step-1] == 'c':
 		f.Received += fmt.Sprint(" ", answer.Runs[0].Result.Sum)
@@ -74,7 +74,7 @@ func (all *attempts) step(a *host.Attempt, o orders) queue.Outcome {
 
 func (f *function) wait(kind byte, attempt int) queue.Outcome {
 	f.Step, f.Attempt, f.Padding = f.Step+1, attempt, strings.Repeat("x", 2*f.Orders.Size)
-	o := queue.Outcome{OK: true, Defer: &queue.Deferral{Cancelled: f.Cancelled}, Record: &queue.Record{Data: encode(f)}}
+	o := queue.Outcome{OK: true, Defer: &queue.Deferral{Cancelled: f.Cancelled}, Record: &queue.OpaqueRecord{Data: encode(f)}}
 	if kind == 'c' || kind == 'r' {
 		child := call(orders{Add: f.Step, Millis: 20, Call: fmt.Sprint(f.Orders.Call, "/", f.Step)})
 		child.ResultTTL = new(wire.Duration(1e9))

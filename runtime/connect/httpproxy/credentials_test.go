@@ -224,12 +224,12 @@ func TestUpstreams_slowLoginDelaysNoOther(t *testing.T) {
 func TestUpstreams_limitsEachNamespace(t *testing.T) {
 	u := NewUpstreams(loopback(t), slog.New(slog.DiscardHandler), NewHTTPLogin)
 	first, _, _ := u.Get(&connect.Target{Namespace: "other"})
-	for i := range 2 * maxKept {
+	for i := range 2 * maxCached {
 		if _, _, err := u.Get(&connect.Target{Namespace: "many", Name: fmt.Sprint(i)}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if again, _, _ := u.Get(&connect.Target{Namespace: "other"}); again != first || len(u.kept) != maxKept+1 {
-		t.Errorf("%d are kept", len(u.kept))
+	if again, _, _ := u.Get(&connect.Target{Namespace: "other"}); again != first || len(u.cache) != maxCached+1 {
+		t.Errorf("%d are kept", len(u.cache))
 	}
 }

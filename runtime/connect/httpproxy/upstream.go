@@ -19,8 +19,8 @@ const (
 	keptFor = 90 * time.Second
 	// loginKeptFor is the same for tokens, because some services limit how many they issue.
 	loginKeptFor = time.Hour
-	// maxKept limits the connections of a namespace whose logins are kept. Each one can hold long secrets.
-	maxKept = 256
+	// maxCached limits the connections of a namespace whose logins are kept. Each one can hold long secrets.
+	maxCached = 256
 	// idlePerHost is the number of unused connections that are kept for each host.
 	idlePerHost = 10
 	// continueWithin is how long the host waits for a system's permission to send a body
@@ -50,11 +50,11 @@ type Upstreams[L any] struct {
 	newLogin NewLogin[L]
 
 	mu      sync.Mutex
-	kept    map[[2]string]*kept[L] // by namespace and name of the connection
+	cache   map[[2]string]*cachedUpstream[L] // by namespace and name of the connection
 	cleaned time.Time
 }
 
-type kept[L any] struct {
+type cachedUpstream[L any] struct {
 	up      *Upstream
 	login   L
 	version uint64
@@ -63,31 +63,31 @@ type kept[L any] struct {
 
 // NewUpstreams returns an empty set.
 func NewUpstreams[L any](guard egress.Guard, log *slog.Logger, newLogin NewLogin[L]) *Upstreams[L] {
-	return &Upstreams[L]{guard: guard, log: log, newLogin: newLogin, kept: map[[2]string]*kept[L]{}}
+	return &Upstreams[L]{guard: guard, log: log, newLogin: newLogin, cache: map[[2]string]*cachedUpstream[L]{}}
 }
 
 // Get returns the system of a connection. After a change of the connection, it returns a
 // new one, which uses neither the old network connections nor the old login.
 func (u *Upstreams[L]) Get(to *connect.Target) (*Upstream, L, error) {
-	if k := u.findOrKeep(to, nil); k != nil {
+	if k := u.loadOrStore(to, nil); k != nil {
 		return k.up, k.login, nil
 	}
 	up, login, err := u.create(to) // without the lock, because a tenant's keys and credentials decide how long it takes
 	if err != nil {
 		return nil, login, err
 	}
-	k := u.findOrKeep(to, &kept[L]{up: up, login: login, version: to.Version})
+	k := u.loadOrStore(to, &cachedUpstream[L]{up: up, login: login, version: to.Version})
 	return k.up, k.login, nil
 }
 
-// findOrKeep returns what is kept for this version of a connection. Otherwise, it keeps and returns fresh, which can be nil.
-func (u *Upstreams[L]) findOrKeep(to *connect.Target, fresh *kept[L]) *kept[L] {
+// loadOrStore returns what is kept for this version of a connection. Otherwise, it keeps and returns fresh, which can be nil.
+func (u *Upstreams[L]) loadOrStore(to *connect.Target, fresh *cachedUpstream[L]) *cachedUpstream[L] {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	now := time.Now()
 	u.clean(now)
 	key := [2]string{to.Namespace, to.Name}
-	switch old := u.kept[key]; {
+	switch old := u.cache[key]; {
 	case old != nil && old.version == to.Version:
 		old.used = now
 		return old
@@ -96,18 +96,18 @@ func (u *Upstreams[L]) findOrKeep(to *connect.Target, fresh *kept[L]) *kept[L] {
 	case old != nil:
 		old.up.transport.CloseIdleConnections()
 	}
-	fresh.used, u.kept[key] = now, fresh
+	fresh.used, u.cache[key] = now, fresh
 	u.limit(to.Namespace)
 	return fresh
 }
 
 // limit forgets the system that a namespace has not used for the longest time, if it has too many.
 func (u *Upstreams[L]) limit(namespace string) {
-	keys := slices.DeleteFunc(slices.Collect(maps.Keys(u.kept)), func(key [2]string) bool { return key[0] != namespace })
-	if len(keys) > maxKept {
-		oldest := slices.MinFunc(keys, func(a, b [2]string) int { return u.kept[a].used.Compare(u.kept[b].used) })
-		u.kept[oldest].up.transport.CloseIdleConnections()
-		delete(u.kept, oldest)
+	keys := slices.DeleteFunc(slices.Collect(maps.Keys(u.cache)), func(key [2]string) bool { return key[0] != namespace })
+	if len(keys) > maxCached {
+		oldest := slices.MinFunc(keys, func(a, b [2]string) int { return u.cache[a].used.Compare(u.cache[b].used) })
+		u.cache[oldest].up.transport.CloseIdleConnections()
+		delete(u.cache, oldest)
 	}
 }
 
@@ -130,10 +130,10 @@ func (u *Upstreams[L]) clean(now time.Time) {
 		return
 	}
 	u.cleaned = now
-	for key, k := range u.kept { // order: each entry is checked alone
+	for key, k := range u.cache { // order: each entry is checked alone
 		if now.Sub(k.used) > loginKeptFor {
 			k.up.transport.CloseIdleConnections()
-			delete(u.kept, key)
+			delete(u.cache, key)
 		}
 	}
 }
@@ -142,10 +142,10 @@ func (u *Upstreams[L]) clean(now time.Time) {
 func (u *Upstreams[L]) Close() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, k := range u.kept { // order: each is closed alone
+	for _, k := range u.cache { // order: each is closed alone
 		k.up.transport.CloseIdleConnections()
 	}
-	clear(u.kept)
+	clear(u.cache)
 }
 
 func (u *Upstreams[L]) create(to *connect.Target) (up *Upstream, login L, err error) {

@@ -54,7 +54,7 @@ func (s *session) connect(ctx context.Context, m *pgproto3.StartupMessage) (*poo
 		return nil, err
 	}
 	s.to = chosen
-	parameters, err := askedParameters(s.to, m.Parameters)
+	parameters, err := forwardedParameters(s.to, m.Parameters)
 	if err != nil {
 		return nil, err
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
 
-// askedParameters returns the parameters of a driver's login that the server receives. The error is for
+// forwardedParameters returns the parameters of a driver's login that the server receives. The error is for
 // the driver.
-func askedParameters(to *connect.Target, asked map[string]string) (map[string]string, error) {
+func forwardedParameters(to *connect.Target, asked map[string]string) (map[string]string, error) {
 	if err := checkDatabase(to, asked["database"], asked["user"]); err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func TestLoginParameters(t *testing.T) {
 		to := &connect.Target{Name: "warehouse", Schema: "sales", Login: "etl", Extra: map[string]json.RawMessage{"options": json.RawMessage(`"-c a=1"`)}}
 		var got texts
 		var err error
-		if to.Parameters, err = askedParameters(to, test.asked); err == nil {
+		if to.Parameters, err = forwardedParameters(to, test.asked); err == nil {
 			got, err = loginParameters(to)
 		}
 		if (err == nil) != (test.want != nil) || !maps.Equal(got, test.want) {

@@ -17,25 +17,25 @@ import (
 	"github.com/windrow-dev/windrow/runtime/recordkey"
 )
 
-// Attempt is what Marks needs of the running attempt.
+// Attempt is what CommitMarkers needs of the running attempt.
 type Attempt interface {
-	// Announce stores where the marks are in the task's record. It fails unless the cluster has this attempt as the current one.
+	// Announce stores where the markers are in the task's record. It fails unless the cluster has this attempt as the current one.
 	Announce(place []byte) error
-	// Progress returns what a later attempt needs to get from the last mark to this moment. Marked makes it the last mark.
+	// Progress returns what a later attempt needs to get from the last marker to this moment. Committed makes it the last marker.
 	Progress() ([]byte, error)
-	Marked()
+	Committed()
 	// Pause reports a problem in the task's log, and waits. It ends the attempt at its deadline.
 	Pause(d time.Duration, problem error)
 }
 
-// Marks adds a row to each transaction of a function that writes. A later attempt continues after the last row.
-type Marks struct {
+// CommitMarkers adds a row to each transaction of a function that writes. A later attempt continues after the last row.
+type CommitMarkers struct {
 	Attempt Attempt
-	place   *place // nil before the first mark since the last wait
+	place   *place // nil before the first marker since the last wait
 	last    int    // number of the last row
 }
 
-// place says where the marks since a wait are.
+// place says where the markers since a wait are.
 type place struct {
 	ID         []byte        `json:"id"` // starts with the time, so that old rows are first in the table's index
 	Key        recordkey.Key `json:"key"`
@@ -57,14 +57,14 @@ func literal(b []byte) string { return fmt.Sprintf("decode('%x', 'hex')", b) }
 
 var errOvertaken = errors.New("another attempt at this task has written to the database")
 
-// Recover prevents further commits of earlier attempts, and returns the progress in their marks.
-func (m *Marks) Recover(announced []byte, c Conn) (progress [][]byte, err error) {
+// Recover prevents further commits of earlier attempts, and returns the progress in their markers.
+func (m *CommitMarkers) Recover(announced []byte, c Conn) (progress [][]byte, err error) {
 	m.place = &place{}
 	if err := json.Unmarshal(announced, m.place); err != nil {
 		return nil, err
 	}
 	if bytes.Compare(m.place.ID, idAt(time.Now().Add(-trustedFor))) < 0 {
-		return nil, errors.New("the marks of this task have expired after 7 days: check what it has committed before you run it again")
+		return nil, errors.New("the commit markers of this task have expired after 7 days: check what it has committed before you run it again")
 	}
 	if err := m.announce(); err != nil { // an old attempt that starts late must not stop the current one
 		return nil, err
@@ -78,7 +78,7 @@ func (m *Marks) Recover(announced []byte, c Conn) (progress [][]byte, err error)
 		if m.last++; len(row) > 0 {
 			plain, err := m.place.Key.Open(row, strconv.Itoa(m.last))
 			if err != nil {
-				return nil, fmt.Errorf("mark %d in %s: %w", m.last, m.place.Table, err)
+				return nil, fmt.Errorf("marker %d in %s: %w", m.last, m.place.Table, err)
 			}
 			progress = append(progress, plain)
 		}
@@ -86,7 +86,7 @@ func (m *Marks) Recover(announced []byte, c Conn) (progress [][]byte, err error)
 	return progress, m.announce()
 }
 
-func (m *Marks) announce() error {
+func (m *CommitMarkers) announce() error {
 	b, _ := json.Marshal(m.place) // it has only bytes and texts
 	err := m.Attempt.Announce(b)
 	for pause := 100 * time.Millisecond; err != nil && pause < 10*time.Second; pause *= 2 { // an election takes some seconds
@@ -98,7 +98,7 @@ func (m *Marks) announce() error {
 
 // fence adds an empty row on a new stream, and returns all rows after the last known one. That waits for a commit that is under
 // way, and takes the number that the next commit of an earlier attempt needs. It tries until the database answers.
-func (m *Marks) fence(s *Session) ([][]byte, error) {
+func (m *CommitMarkers) fence(s *Session) ([][]byte, error) {
 	pg, table, id := s.Postgres, m.place.Table, literal(m.place.ID)
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 5*time.Second) {
 		var rows [][]byte
@@ -110,7 +110,7 @@ func (m *Marks) fence(s *Session) ([][]byte, error) {
 		if err == nil {
 			own, _ := strconv.Atoi(string(rows[0]))
 			if rows, err = m.read(s, own); err == nil && (own <= m.last || len(rows) != own-m.last) {
-				return nil, fmt.Errorf("%s has lost marks of this task", table)
+				return nil, fmt.Errorf("%s has lost commit markers of this task", table)
 			}
 		}
 		if err == nil {
@@ -121,7 +121,7 @@ func (m *Marks) fence(s *Session) ([][]byte, error) {
 }
 
 // read returns the rows after the last known one, up to a number.
-func (m *Marks) read(s *Session, to int) (all [][]byte, err error) {
+func (m *CommitMarkers) read(s *Session, to int) (all [][]byte, err error) {
 	const page = 100
 	for from := m.last + 1; from <= to && err == nil; from += page {
 		var rows [][]byte
@@ -136,14 +136,14 @@ func (m *Marks) read(s *Session, to int) (all [][]byte, err error) {
 }
 
 // Hold keeps the bytes that a guest sends if its connection has the option exactly_once. Release must follow.
-func (*Marks) Hold(s *Session, p []byte) bool {
+func (*CommitMarkers) Hold(s *Session, p []byte) bool {
 	pg := s.Postgres
 	loggingIn := pg != nil && pg.status == 0 && len(pg.Startup) > 0
 	if loggingIn && bytes.ContainsAny(p[:min(len(p), 1)], "QP") && pg.drain(s) != nil { // only the end of the login shows the option
 		s.lose()
 		return true
 	}
-	if pg == nil || pg.marks == "" {
+	if pg == nil || pg.markerTable == "" {
 		return false
 	}
 	pg.held = append(pg.held, p...)
@@ -151,7 +151,7 @@ func (*Marks) Hold(s *Session, p []byte) bool {
 }
 
 // Release sends the complete requests that Hold has kept. After an error, the guest must not continue.
-func (m *Marks) Release(s *Session) error {
+func (m *CommitMarkers) Release(s *Session) error {
 	for pg := s.Postgres; s.Postgres != nil; {
 		var err error
 		if request, last := pg.nextRequest(); request != nil {
@@ -184,8 +184,8 @@ func (t *traffic) nextRequest() (request []byte, last byte) {
 	return nil, 0
 }
 
-// send sends a request so that it commits nothing without a mark.
-func (m *Marks) send(s *Session, request []byte, last byte) (err error) {
+// send sends a request so that it commits nothing without a marker.
+func (m *CommitMarkers) send(s *Session, request []byte, last byte) (err error) {
 	pg := s.Postgres
 	if !strings.ContainsRune("dcfX", rune(last)) { // these belong to COPY, or end the session
 		if err = pg.drain(s); err == nil && pg.status == idle && pg.changed {
@@ -221,7 +221,7 @@ func (m *Marks) send(s *Session, request []byte, last byte) (err error) {
 }
 
 // wrap runs a request in a transaction of which the driver learns nothing.
-func (m *Marks) wrap(s *Session, request []byte) error {
+func (m *CommitMarkers) wrap(s *Session, request []byte) error {
 	pg := s.Postgres
 	if _, err := pg.query(s, "BEGIN"); err != nil {
 		return err
@@ -312,9 +312,9 @@ func (pg *postgres) report(s *Session, err error, endsTransaction bool) error {
 }
 
 // commit commits the transaction with the driver's request, if there is one. After a success, the driver receives the answer.
-func (m *Marks) commit(s *Session, request, answer []byte) error {
+func (m *CommitMarkers) commit(s *Session, request, answer []byte) error {
 	pg := s.Postgres
-	mark, err := m.insert(s, answer)
+	marker, err := m.insert(s, answer)
 	if err != nil {
 		return pg.report(s, err, true)
 	}
@@ -328,23 +328,23 @@ func (m *Marks) commit(s *Session, request, answer []byte) error {
 		}
 	}
 	switch {
-	case mark != nil && errors.Is(err, ErrLost):
-		return m.resolve(s, mark, answer)
+	case marker != nil && errors.Is(err, ErrLost):
+		return m.resolve(s, marker, answer)
 	case err != nil:
 		return pg.report(s, err, true)
-	case mark != nil:
+	case marker != nil:
 		m.last++
-		m.Attempt.Marked()
+		m.Attempt.Committed()
 	}
-	if s.Unread = append(s.Unread, answer...); mark != nil && mathrand.N(100) == 0 {
+	if s.Unread = append(s.Unread, answer...); marker != nil && mathrand.N(100) == 0 {
 		_, _ = pg.query(s, fmt.Sprintf("DELETE FROM %s WHERE ctid = ANY(ARRAY(SELECT ctid FROM %[1]s WHERE id < %s LIMIT 1000 FOR UPDATE SKIP LOCKED))",
 			m.place.Table, literal(idAt(time.Now().Add(-keptFor))))) // a later commit tries again
 	}
 	return nil
 }
 
-// insert adds a mark to a transaction that has written something, and returns it.
-func (m *Marks) insert(s *Session, answer []byte) (mark []byte, err error) {
+// insert adds a marker to a transaction that has written something, and returns it.
+func (m *CommitMarkers) insert(s *Session, answer []byte) (marker []byte, err error) {
 	pg := s.Postgres
 	rows, err := pg.query(s, "SELECT 1 WHERE txid_current_if_assigned() IS NOT NULL")
 	if err == nil && len(rows) > 0 && pg.changed {
@@ -353,7 +353,7 @@ func (m *Marks) insert(s *Session, answer []byte) (mark []byte, err error) {
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	connection, table, _ := strings.Cut(pg.marks, " ")
+	connection, table, _ := strings.Cut(pg.markerTable, " ")
 	if m.place != nil && m.place.Connection != connection {
 		return nil, pg.raise(s, "a task can write through only one such connection between two waits: call sleep(0) in between")
 	}
@@ -370,21 +370,21 @@ func (m *Marks) insert(s *Session, answer []byte) (mark []byte, err error) {
 			return nil, err
 		}
 	}
-	mark = m.place.Key.Seal(progress, strconv.Itoa(m.last+1))
-	_, err = pg.query(s, fmt.Sprintf("INSERT INTO %s VALUES (%s, %d, %s)", m.place.Table, literal(m.place.ID), m.last+1, literal(mark)))
+	marker = m.place.Key.Seal(progress, strconv.Itoa(m.last+1))
+	_, err = pg.query(s, fmt.Sprintf("INSERT INTO %s VALUES (%s, %d, %s)", m.place.Table, literal(m.place.ID), m.last+1, literal(marker)))
 	if e, ok := errors.AsType[serverError](err); ok && e.field('C') == "23505" { // unique_violation
 		return nil, errOvertaken
 	}
-	return mark, err
+	return marker, err
 }
 
 // resolve finds out whether a commit has succeeded whose answer is lost. So the driver sees an error only if it has not.
-func (m *Marks) resolve(s *Session, mark, answer []byte) error {
+func (m *CommitMarkers) resolve(s *Session, marker, answer []byte) error {
 	rows, err := m.fence(s)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(rows, func(row []byte) bool { return len(row) > 0 && !bytes.Equal(row, mark) }) {
+	if slices.ContainsFunc(rows, func(row []byte) bool { return len(row) > 0 && !bytes.Equal(row, marker) }) {
 		return errOvertaken
 	}
 	if err := m.announce(); err != nil { // the empty rows can be those of a later attempt
@@ -393,21 +393,21 @@ func (m *Marks) resolve(s *Session, mark, answer []byte) error {
 	if m.last += len(rows); len(rows[0]) == 0 {
 		return ErrLost
 	}
-	m.Attempt.Marked()
+	m.Attempt.Committed()
 	if s.Unread = append(s.Unread, answer...); s.Lost || s.Postgres.restore(s) != nil {
 		s.lose()
 	}
 	return nil
 }
 
-// AtMark returns the session as an attempt finds it that continues from this moment.
-func (s *Session) AtMark() *Session {
+// AtCommit returns the session as an attempt finds it that continues from this moment.
+func (s *Session) AtCommit() *Session {
 	if !s.Conn.IsOpen() {
 		return s
 	}
 	pg := s.Postgres
 	isCurrent := pg != nil && !pg.isBusy() && pg.status == idle && !pg.changed
-	isReading := func() bool { return s.MySQL != nil && len(s.Unread) > 0 } // each mark would contain the remaining rows
+	isReading := func() bool { return s.MySQL != nil && len(s.Unread) > 0 } // each marker would contain the remaining rows
 	if isReading() || !isCurrent && s.Save() != nil || isReading() {
 		return &Session{Lost: true}
 	}

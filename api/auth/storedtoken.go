@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Record is what the cluster stores about a token, besides its SHA-256.
-type Record struct {
+// StoredToken holds what the cluster stores about a token, besides its SHA-256.
+type StoredToken struct {
 	Name       string    `json:"name"`
 	Role       string    `json:"role"`
 	Rights     []string  `json:"rights,omitempty"` // in addition to those of the role
@@ -32,9 +32,9 @@ type GivenRole struct {
 	Namespaces []string `json:"namespaces"`
 }
 
-// ReadRecord decodes a stored record.
-func ReadRecord(body []byte) (*Record, error) {
-	var r Record
+// ReadStoredToken decodes a stored record.
+func ReadStoredToken(body []byte) (*StoredToken, error) {
+	var r StoredToken
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, fmt.Errorf("read the record of a token: %w", err)
 	}
@@ -42,7 +42,7 @@ func ReadRecord(body []byte) (*Record, error) {
 }
 
 // Access returns what the token with this record allows.
-func (r *Record) Access(id string) (*Access, error) {
+func (r *StoredToken) Access(id string) (*Access, error) {
 	extra, err := RightsOf(r.Rights)
 	if err != nil {
 		return nil, fmt.Errorf("rights %w", err)

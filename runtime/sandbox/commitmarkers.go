@@ -1,0 +1,152 @@
+package sandbox
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/record"
+	"github.com/windrow-dev/windrow/runtime/session"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// hostState is the part of a durable function's state that is not in the guest's memory. Records and commit markers store it as JSON.
+type hostState struct {
+	Sessions map[uint32]*session.Session `json:"sessions,omitempty"`
+	// Reads has the keys and versions that it has read of the key-value state.
+	Reads []queue.StateChange `json:"reads,omitempty"`
+	// Only a marker has the others. At a wait, the cluster accepts children and changes.
+	Children []byte              `json:"children,omitempty"`
+	Changes  []queue.StateChange `json:"changes,omitempty"`
+	Checksum int64               `json:"checksum,omitempty"`
+}
+
+// hostStateAtWait returns that state at a wait, or nil if there is none.
+func hostStateAtWait(r *runner) []byte {
+	o := hostState{Sessions: r.streams.sessions, Reads: r.host.requests.state.versions(false)}
+	if len(o.Sessions)+len(o.Reads) == 0 {
+		return nil
+	}
+	b, _ := json.Marshal(o) // it has no values of the guest
+	return b
+}
+
+// restoreHostState gives an attempt that state, and returns its checksum.
+func restoreHostState(r *runner, b []byte) (checksum int64, err error) {
+	var o hostState
+	if json.Unmarshal(b, &o) != nil {
+		return 0, record.ErrDamaged
+	}
+	for n, s := range o.Sessions { // order: none
+		if s == nil || n == 0 || n > abi.MaxStreams {
+			return 0, record.ErrDamaged
+		}
+		s.Conn = &streamConn{r: r, n: n}
+	}
+	r.streams.sessions, r.host.requests.children = o.Sessions, o.Children
+	return o.Checksum, r.host.requests.state.restore(o.Reads, o.Changes)
+}
+
+// commitMarkers connects a continuation to its markers in PostgreSQL. It implements session.Attempt.
+type commitMarkers struct {
+	session.CommitMarkers
+	r *runner
+	// from and to are the bytes of the log that come from markers, and not from the record.
+	from, to int
+	checksum int64            // of the instance at the last marker of an earlier attempt
+	held     *session.Session // has bytes of the last SEND
+}
+
+// stop ends an attempt that cannot be sure what its function has committed. The next one reads the markers.
+func (m *commitMarkers) stop(cause error) { m.r.continuation.retry("exactly_once", cause) }
+
+// begin adds the markers of earlier attempts to the log, and restores the state outside of the guest.
+func (m *commitMarkers) begin(from *record.Continuation) (err error) {
+	r, log, state := m.r, &m.r.continuation.log, from.HostState
+	m.from = log.Len()
+	if from.CommitMarkers != nil && !r.attempt.Inspect {
+		list, err := m.Recover(from.CommitMarkers, &streamConn{r: r, n: 1})
+		if err != nil {
+			m.stop(err)
+		}
+		for _, marker := range list {
+			if state, err = log.Extend(marker); err != nil {
+				return err
+			}
+		}
+	}
+	if m.to = log.Len(); state != nil {
+		m.checksum, err = restoreHostState(r, state)
+	}
+	return err
+}
+
+// replayed follows a host call of the log that has succeeded.
+func (m *commitMarkers) replayed(op int32, arg []byte) {
+	r, c := m.r, &m.r.continuation
+	if m.from == m.to || c.log.Position() <= m.from {
+		return
+	}
+	if op == abi.OpOutput || op == abi.OpShare || op == abi.OpSecret { // the worker must know of these
+		pending := r.host.waiting
+		r.operate(op, arg)
+		r.host.waiting = pending
+	}
+	if !c.log.Replaying() && m.checksum != c.state.read(r, c.mod, 0) {
+		panic(record.Diverged("its memory is not the same as at its last commit"))
+	}
+}
+
+// release sends what the last SEND has left. That call is in the log now, so that a marker can contain it.
+func (m *commitMarkers) release() {
+	s := m.held
+	m.held = nil
+	if err := m.Release(s); err != nil {
+		m.stop(err)
+	}
+}
+
+// Announce implements session.Attempt.
+func (m *commitMarkers) Announce(place []byte) error {
+	more := record.Continuation{Origin: m.r.continuation.record.Origin, CommitMarkers: place}
+	return m.r.askQuietly(&frame.HostCall{Op: frame.OpExtendRecord, Data: more.Append(nil)})
+}
+
+// Progress implements session.Attempt.
+func (m *commitMarkers) Progress() ([]byte, error) {
+	r, c := m.r, &m.r.continuation
+	switch {
+	case c.mod == nil, r.host.requests.wait != nil, r.host.failed != nil:
+		return nil, errors.New("only a running function of a reactor or a script can write: use another connection")
+	case !c.log.Complete():
+		return nil, fmt.Errorf("a task can receive %d MiB between a wait and a commit: call sleep(0) before the transaction", record.MaxLog>>20)
+	}
+	requests := &r.host.requests
+	o := hostState{
+		Sessions: map[uint32]*session.Session{},
+		Reads:    requests.state.versions(true),
+		Children: requests.children,
+		Changes:  requests.state.list,
+		Checksum: c.state.read(r, c.mod, 0),
+	}
+	for n, s := range r.streams.sessions { // order: none
+		o.Sessions[n] = s.AtCommit()
+	}
+	state, err := json.Marshal(o)
+	return c.log.Since(m.to, state), err
+}
+
+// Committed implements session.Attempt.
+func (m *commitMarkers) Committed() { m.to = m.r.continuation.log.Len() }
+
+// Pause implements session.Attempt.
+func (m *commitMarkers) Pause(d time.Duration, problem error) {
+	muted := m.r.log.muted
+	m.r.log.muted = nil
+	m.r.logLine(fmt.Appendf(nil, "[windrow: cannot check the task's commits yet: %.200s]", problem))
+	m.r.log.muted = muted
+	m.r.await(nil, int32(d.Milliseconds()))
+}
