@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -294,4 +295,135 @@ func (p *proposer) idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.inflight) == 0 && p.unreaped == 0
+}
+
+// Propose appends an encoded command to the log, through the leader on
+// whichever node it is. It returns the command's result and the index of its
+// entry. It waits for a leader until ctx ends.
+//
+// ErrNotLeader and ErrNoLeader mean that the command did not enter the log.
+// ErrUnknownOutcome means that it may have. The caller must not change cmd
+// until Propose has returned a result or an error of the first kind.
+func (n *Node) Propose(ctx context.Context, cmd []byte) (command.Result, uint64, error) {
+	c, err := n.propose(ctx, [][]byte{cmd})
+	if err != nil {
+		return command.Result{}, 0, err
+	}
+	return c.results[0], c.index, nil
+}
+
+// ProposeAll works like Propose for several commands. They share a log entry in
+// the given order, and must fit into one.
+func (n *Node) ProposeAll(ctx context.Context, cmds [][]byte) ([]command.Result, uint64, error) {
+	if len(cmds) == 0 {
+		return nil, n.AppliedIndex(), nil
+	}
+	c, err := n.propose(ctx, cmds)
+	if err != nil {
+		return nil, 0, err
+	}
+	return c.results, c.index, nil
+}
+
+func (n *Node) propose(ctx context.Context, cmds [][]byte) (*call, error) {
+	c, err := newCall(cmds)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		_, changed := n.Leadership()
+		err := n.proposer.propose(ctx, c)
+		if errors.Is(err, ErrNotLeader) && ctx.Err() == nil {
+			err = n.forward(ctx, c)
+		}
+		switch {
+		case err == nil:
+			return c, nil
+		case !errors.Is(err, ErrNotLeader):
+			return nil, err
+		case ctx.Err() != nil:
+			return nil, fmt.Errorf("%w: %w", command.ErrNoLeader, err)
+		}
+		if err := n.waitLeader(ctx, changed); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// callQueue holds calls in the order of arrival. The owner's mutex protects it.
+type callQueue struct {
+	list  []*call
+	head  int
+	count int // commands of all calls that were not abandoned
+	bytes int
+}
+
+func (q *callQueue) push(c *call) {
+	q.list = append(q.list, c)
+	q.count += len(c.cmds)
+	q.bytes += c.size
+}
+
+// abandon uncounts a call whose caller has given up. pop skips it later.
+func (q *callQueue) abandon(c *call) {
+	q.count -= len(c.cmds)
+	q.bytes -= c.size
+}
+
+// pop removes and returns the oldest call, or nil.
+func (q *callQueue) pop() *call {
+	for q.head < len(q.list) {
+		c := q.list[q.head]
+		q.list[q.head] = nil
+		q.head++
+		if q.head == len(q.list) {
+			q.list, q.head = q.list[:0], 0
+		}
+		if c.state == callAbandoned {
+			continue
+		}
+		q.count -= len(c.cmds)
+		q.bytes -= c.size
+		c.state = callSent
+		return c
+	}
+	return nil
+}
+
+// peek returns the oldest call without removing it, or nil.
+func (q *callQueue) peek() *call {
+	for q.head < len(q.list) && q.list[q.head].state == callAbandoned {
+		q.list[q.head] = nil
+		q.head++
+	}
+	if q.head == len(q.list) {
+		q.list, q.head = q.list[:0], 0
+		return nil
+	}
+	return q.list[q.head]
+}
+
+// take removes the oldest calls that fit into the limits together. It takes at
+// least one.
+func (q *callQueue) take(maxCount, maxBytes int) (calls []*call, count, size int) {
+	for c := q.peek(); c != nil; c = q.peek() {
+		if count > 0 && (count+len(c.cmds) > maxCount || size+c.size > maxBytes) {
+			break
+		}
+		count += len(c.cmds)
+		size += c.size
+		calls = append(calls, q.pop())
+	}
+	q.compact()
+	return calls, count, size
+}
+
+// compact moves the remaining calls to the front if most of the list is unused.
+// Otherwise a queue that is never empty would grow forever.
+func (q *callQueue) compact() {
+	if q.head > 1024 && q.head > len(q.list)/2 {
+		n := copy(q.list, q.list[q.head:])
+		clear(q.list[n:])
+		q.list, q.head = q.list[:n], 0
+	}
 }

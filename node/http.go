@@ -2,18 +2,25 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/modules"
 	"github.com/windrow-dev/windrow/api/overview"
 	"github.com/windrow-dev/windrow/api/runs"
+	"github.com/windrow-dev/windrow/api/signin"
+	"github.com/windrow-dev/windrow/api/streams"
 	"github.com/windrow-dev/windrow/api/ui"
 	"github.com/windrow-dev/windrow/api/workflows"
+	"github.com/windrow-dev/windrow/cluster/journal"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/node/doctor"
 	"github.com/windrow-dev/windrow/node/hostcalls"
@@ -171,4 +178,75 @@ func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Rea
 		return m, fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 	}
 	return m, err
+}
+
+// serverTLS returns the TLS configuration of the HTTP API, nil for none.
+func (n *Node) serverTLS() (*tls.Config, error) {
+	if n.cfg.TLSCert == "" {
+		return nil, nil
+	}
+	pair, err := tls.LoadX509KeyPair(n.cfg.TLSCert, n.cfg.TLSKey)
+	if err != nil {
+		return nil, fmt.Errorf("load --tls-cert and --tls-key: %w", err)
+	}
+	if host, _, _ := net.SplitHostPort(n.cfg.httpAddr()); pair.Leaf.VerifyHostname(host) != nil {
+		n.log.Warn("clients and workers refuse this node's HTTP address, because its certificate does not contain it", "host", host,
+			"fix", "issue a certificate for this host with windrow cluster tls init, or change --advertise-http")
+	}
+	return &tls.Config{
+		MinVersion: tls.VersionTLS12,
+		// This reads the file for each connection, so a renewed certificate needs no
+		// restart.
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			cert, err := tls.LoadX509KeyPair(n.cfg.TLSCert, n.cfg.TLSKey)
+			return &cert, err
+		},
+	}, nil
+}
+
+// signInProvider returns the provider at which people sign in, nil for none. If it does not
+// respond, the node starts all the same, because programs use tokens.
+func (n *Node) signInProvider(ctx context.Context) (*signin.Provider, error) {
+	c := n.cfg.SignIn
+	if c.Issuer == "" {
+		return nil, nil
+	}
+	if name := n.cfg.OIDCSecretFile; name != "" {
+		secret, err := os.ReadFile(name)
+		if err != nil {
+			return nil, fmt.Errorf("read --oidc-client-secret-file: %w", err)
+		}
+		if c.ClientSecret = strings.TrimSpace(string(secret)); c.ClientSecret == "" {
+			return nil, fmt.Errorf("--oidc-client-secret-file %s is empty: write the client secret from the provider to it", name)
+		}
+	}
+	p := signin.NewProvider(c, n.log)
+	n.run(func() { p.Try(ctx) })
+	return p, nil
+}
+
+// eventReader reads the events of this server for the API.
+type eventReader struct{ journal *journal.Journal }
+
+// NewestEvent implements streams.Backend.
+func (r eventReader) NewestEvent() string { return r.journal.Newest().String() }
+
+// FollowEvents implements streams.Backend.
+func (r eventReader) FollowEvents(ctx context.Context, after string, fn func(*streams.Event) error, idle func() error) error {
+	id, err := journal.ParseID(after)
+	if err != nil {
+		return &submit.Error{Code: wire.CodeBadRequest, Detail: err.Error()}
+	}
+	err = r.journal.Follow(ctx, id, func(e *journal.Event) error {
+		out := streams.Event{ID: e.ID.String(), Time: e.Time, Namespace: e.Namespace, TaskID: e.Transition.ID, Task: e.Task,
+			Queue: e.Queue, Shadow: e.Shadow, To: e.To, Attempt: e.Attempt, Error: e.Error, Run: e.Run, Schedule: e.Schedule.String(), Subject: e.Subject}
+		if e.InRun || e.Run || e.Schedule != 0 {
+			out.RunID = e.Transition.ID.Run()
+		}
+		return fn(&out)
+	}, idle)
+	if errors.Is(err, journal.ErrGone) {
+		return streams.ErrEventsGone
+	}
+	return err
 }

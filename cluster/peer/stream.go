@@ -2,9 +2,12 @@ package peer
 
 import (
 	"bufio"
+	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -83,3 +86,92 @@ var (
 	_ Stream    = (*framed)(nil)
 	_ io.Closer = (*framed)(nil)
 )
+
+// MaxFrame is the limit for a frame of a stream in bytes. It bounds the memory
+// that a faulty peer can make this node allocate. Larger data is sent in
+// several frames.
+const MaxFrame = 4 << 20
+
+const frameHeader = 4
+
+// ErrFrame reports that a peer sent a damaged frame.
+var ErrFrame = errors.New("damaged frame")
+
+// appendFrame appends a frame: the length in four bytes, big-endian, and the
+// payload.
+func appendFrame(dst, payload []byte) []byte {
+	dst = binary.BigEndian.AppendUint32(dst, uint32(len(payload)))
+	return append(dst, payload...)
+}
+
+// readFrame reads one frame. It returns io.EOF if the stream ended between
+// frames.
+func readFrame(r *bufio.Reader) ([]byte, error) {
+	var head [frameHeader]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return nil, err
+	}
+	n := binary.BigEndian.Uint32(head[:])
+	if n > MaxFrame {
+		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrFrame, n, MaxFrame)
+	}
+	payload, err := readExactly(r, int(n))
+	if errors.Is(err, io.EOF) {
+		err = io.ErrUnexpectedEOF
+	}
+	return payload, err
+}
+
+// firstRead is the number of bytes that are allocated before any byte of a
+// frame has arrived. The rest is allocated when these have arrived, so a length
+// alone costs little memory.
+const firstRead = 64 << 10
+
+func readExactly(r io.Reader, n int) ([]byte, error) {
+	b := make([]byte, min(n, firstRead))
+	if _, err := io.ReadFull(r, b); err != nil {
+		return nil, err
+	}
+	if len(b) == n {
+		return b, nil
+	}
+	whole := make([]byte, n)
+	copy(whole, b)
+	_, err := io.ReadFull(r, whole[len(b):])
+	return whole, err
+}
+
+// joinedWrites sends the header of a yamux frame together with its data. Yamux writes them
+// one after the other, so the peer would get two packets and wake up twice. Only
+// one goroutine writes.
+type joinedWrites struct {
+	net.Conn
+	held []byte // a header whose data follows
+}
+
+// The header of a yamux frame: version, type, flags, stream and length.
+const (
+	muxHeader   = 12
+	muxTypeAt   = 1
+	muxLengthAt = 8
+	muxData     = 0 // the type of frames with data
+)
+
+// Write implements net.Conn.
+func (c *joinedWrites) Write(p []byte) (int, error) {
+	if len(c.held) > 0 {
+		_, err := c.Conn.Write(append(c.held, p...))
+		c.held = c.held[:0]
+		if err != nil {
+			return 0, err
+		}
+		return len(p), nil
+	}
+	if len(p) == muxHeader && p[muxTypeAt] == muxData {
+		if length := binary.BigEndian.Uint32(p[muxLengthAt:]); length > 0 && length <= keepBuffer {
+			c.held = append(slices.Grow(c.held, muxHeader+int(length)), p...)
+			return len(p), nil
+		}
+	}
+	return c.Conn.Write(p)
+}

@@ -1,8 +1,10 @@
 package replica
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
@@ -188,4 +190,117 @@ func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, 
 		return err
 	})
 	return value, present, err
+}
+
+// KnownArguments returns the payload of a task for lists. Unlike Arguments, it neither opens nor writes blobs:
+// queue.UnknownValue stands for large results, for lists of results, and for those that do not exist yet.
+// The payload is empty if it cannot be read.
+func (r *Replica) KnownArguments(id queue.ID) (p queue.Payload) {
+	_ = r.readInSteps(func(r reader) error { p = r.knownArguments(id); return nil })
+	return p
+}
+
+func (r reader) knownArguments(id queue.ID) queue.Payload {
+	p, err := r.input(id)
+	if err != nil || p.Args != nil || p.Kwargs != nil || p.Input != nil || p.Blob != "" || p.Argv != nil || p.Labels != nil {
+		return p
+	}
+	if g, err := r.graph(id.Run()); err == nil {
+		p = r.argumentsInGraph(g, id)
+	}
+	return p
+}
+
+// argumentsInGraph works like knownArguments for a task of a run whose arguments the leader has not rendered.
+func (r reader) argumentsInGraph(g state.RunGraph, id queue.ID) queue.Payload {
+	node, index := g.At(id.Ordinal() - 1)
+	if node == workflow.NoNode {
+		return queue.Payload{}
+	}
+	p, err := r.nodePayload(g, node)
+	from, as, failed := g.Given(node)
+	if err != nil || as == workflow.InputNone || p.Blob != "" {
+		return p
+	}
+	var v value
+	switch {
+	case g.Kind(node) == workflow.Map:
+		v.json, _ = r.item(g, node, index)
+	case !failed && g.Kind(from) == workflow.Task:
+		if task, err := r.resultTask(id.Run(), g, from); err == nil {
+			v, _ = r.resultOf(task)
+		}
+	}
+	if v.json == nil && as != workflow.InputWhole && as != workflow.InputFirstArg { // the positions of the arguments are unknown
+		return queue.Payload{Input: []byte(queue.UnknownValue), Labels: p.Labels}
+	}
+	if placeInline(&p, or(v.json, queue.UnknownValue), as) != nil {
+		return queue.Payload{}
+	}
+	return p
+}
+
+const (
+	// shortVisits limits the finished tasks or runs among which a short id is looked up.
+	shortVisits = 200_000
+	// shortMatches limits the ids that are returned.
+	shortMatches = 5
+)
+
+// FindShort returns the ids of tasks or runs with a short id (see queue.ID.IsShort). It looks
+// at unfinished ones first, and at finished ones only if none matches, newest first.
+func (r *Replica) FindShort(ctx context.Context, namespace, text string, runs bool) (ids []queue.ID, err error) {
+	err = r.readInSteps(func(r reader) (err error) { ids, err = r.findShort(ctx, namespace, text, runs); return err })
+	return ids, err
+}
+
+func (r reader) findShort(ctx context.Context, namespace, text string, runs bool) ([]queue.ID, error) {
+	live, finished := keys.Live, keys.Finished
+	if runs {
+		live, finished = keys.LiveRun, keys.EndedRun
+	}
+	var ids []queue.ID // the store has the others at all later indexes
+	var all bool
+	_ = r.atOneIndex(func(r reader) error { ids, all = r.machine.FindShort(namespace, text, runs, shortMatches); return nil })
+	if !all {
+		stored, err := r.scanShort(ctx, namespace, text, runs, live)
+		if err != nil {
+			return nil, err
+		}
+		ids = slices.Compact(slices.SortedFunc(slices.Values(append(ids, stored...)), queue.ID.Compare))
+	}
+	if len(ids) > 0 {
+		return ids, nil
+	}
+	return r.scanShort(ctx, namespace, text, runs, finished)
+}
+
+func (r reader) scanShort(ctx context.Context, namespace, text string, runs bool, key func(queue.ID) []byte) (ids []queue.ID, err error) {
+	zero := key(queue.ID{})
+	prefix := zero[:len(zero)-len(queue.ID{})]
+	seen := 0
+	var bad error
+	err = r.store.Scan(prefix, nil, true, func(k, _ []byte) bool {
+		var id queue.ID
+		copy(id[:], k[len(prefix):])
+		if id.IsShort(text) {
+			var ok bool
+			if ok, bad = r.isIn(namespace, id, runs); ok {
+				ids = append(ids, id)
+			}
+		}
+		seen++
+		return seen < shortVisits && len(ids) < shortMatches && bad == nil && ctx.Err() == nil
+	})
+	return ids, errors.Join(err, bad, ctx.Err())
+}
+
+// isIn reports whether a task or run exists in a namespace.
+func (r reader) isIn(namespace string, id queue.ID, run bool) (bool, error) {
+	if run {
+		v, ok, err := r.findRun(id)
+		return ok && v.Namespace == namespace, err
+	}
+	v, _, ok, err := r.find(id)
+	return ok && v.Spec.Namespace == namespace, err
 }

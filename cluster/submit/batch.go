@@ -2,12 +2,16 @@ package submit
 
 import (
 	"context"
+	"encoding/json"
 	"iter"
+	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // Call checks a call without callbacks and returns the command that creates its task.
@@ -149,3 +153,167 @@ func (b *Batch) InOrder(made []queue.ID) []queue.ID {
 	}
 	return ids
 }
+
+// batchPart is the part of a batch that one command contains.
+type batchPart struct {
+	calls command.Calls
+	runs  []command.NewRun
+	count int // tasks, joins and items
+	size  int // approximate bytes
+}
+
+// fits reports whether one command can create all of it.
+func (p *batchPart) fits() bool { return p.count <= command.MaxSubmit }
+
+// cut divides a batch into parts that each fit one command: first the tasks, then the runs.
+// A large run has several parts.
+func (b *Batch) cut() ([]batchPart, error) {
+	list := b.taskParts()
+	for _, r := range b.runs {
+		for n := range r.parts.list {
+			run, err := r.part(n)
+			if err != nil {
+				return nil, err
+			}
+			// All parts except the last are full.
+			count, size := maxPart, command.MaxCommand
+			if n == len(r.parts.list)-1 {
+				count, size = r.parts.count, r.parts.size+len(run.Meta)
+			}
+			last := len(list) - 1
+			if last < 0 || list[last].count+count > command.MaxSubmit || list[last].size+size > command.MaxCommand {
+				list, last = append(list, batchPart{}), last+1
+			}
+			p := &list[last]
+			p.runs, p.count, p.size = append(p.runs, run), p.count+count, p.size+size
+		}
+		r.parts.list = nil
+	}
+	return list, nil
+}
+
+// callOverhead is the size of a call in a command without its payload and keys.
+const callOverhead = 64
+
+func callSize(c *command.Call) int {
+	client := 0
+	if c.Client != nil {
+		client = len(c.Client.Text) + len(c.Client.Call) + 2
+	}
+	return callOverhead + client + len(c.Payload) + len(c.UniqueKey) + len(c.FairnessKey) +
+		len(c.ConcurrencyKey) + len(c.Shadow) + len(c.Debounce.Key) + len(c.Throttle.Key) + 72*len(c.Blobs)
+}
+
+// taskParts divides the tasks of a batch into parts that each fit one command. Each part has
+// the specs of its tasks.
+func (b *Batch) taskParts() []batchPart {
+	var parts []batchPart
+	list, traced := b.calls.List, b.trace.Size()
+	for len(list) > 0 {
+		n, size := 0, 0
+		specs := map[uint32]bool{}
+		for n < len(list) && n < command.MaxSubmit {
+			more := callSize(&list[n]) - traced
+			if at := list[n].Spec; !specs[at] {
+				specs[at] = true
+				more += len(codec.Encode(&b.calls.Specs[at]))
+			}
+			if n > 0 && size+more > command.MaxCommand {
+				break
+			}
+			n, size = n+1, size+more
+		}
+		parts = append(parts, batchPart{calls: b.callsOf(list[:n:n], n == len(b.calls.List)), count: n, size: size})
+		list = list[n:]
+	}
+	return parts
+}
+
+// callsOf returns some calls of the batch with their specs.
+func (b *Batch) callsOf(list []command.Call, whole bool) command.Calls {
+	if whole || len(b.calls.Specs) == 1 {
+		return command.Calls{Specs: b.calls.Specs, List: list}
+	}
+	p := command.Calls{List: list}
+	at := make(map[uint32]uint32)
+	for i := range list {
+		n, ok := at[list[i].Spec]
+		if !ok {
+			n = uint32(len(p.Specs))
+			at[list[i].Spec] = n
+			p.Specs = append(p.Specs, b.calls.Specs[list[i].Spec])
+		}
+		list[i].Spec = n
+	}
+	return p
+}
+
+// partSplitter cuts a graph into parts that each fit one command.
+type partSplitter struct {
+	specs *command.Calls // has the specs of all calls
+	list  []command.GraphPart
+	nodes uint32
+	count int               // nodes and items in the last part
+	size  int               // approximate bytes of the last part
+	at    map[uint32]uint32 // index of a spec in the last part
+}
+
+// maxPart limits the nodes and items of a part. None of them is a task yet, so they cost the
+// state machine less than calls.
+const maxPart = 2000
+
+// nodeOverhead is the size of a node in a command without its name, edges and call.
+const nodeOverhead = 24
+
+// last returns the part with room for this many bytes.
+func (c *partSplitter) last(size int) *command.GraphPart {
+	if len(c.list) == 0 || c.count == maxPart || c.count > 0 && c.size+size > command.MaxCommand {
+		c.list = append(c.list, command.GraphPart{})
+		c.count, c.size, c.at = 0, 0, map[uint32]uint32{}
+	}
+	c.count++
+	c.size += size
+	return &c.list[len(c.list)-1]
+}
+
+// node appends a node and returns its index.
+func (c *partSplitter) node(g command.GraphNode) uint32 {
+	call := &g.Call
+	size := nodeOverhead + len(g.Name) + 3*len(g.Ups) + len(g.Logic) + len(g.Starts.Name) + 5*len(g.RequiredSetups) + callSize(call)
+	for _, name := range slices.Concat(g.Outlets, g.Assignees) {
+		size += len(name) + 2
+	}
+	p := c.last(size)
+	if g.Kind != workflow.Join {
+		call.Spec = c.spec(p, &c.specs.Specs[call.Spec], call.Spec)
+	}
+	p.Nodes = append(p.Nodes, g)
+	c.nodes++
+	return c.nodes - 1
+}
+
+func (c *partSplitter) spec(p *command.GraphPart, s *queue.Spec, global uint32) uint32 {
+	n, ok := c.at[global]
+	if !ok {
+		n = uint32(len(p.Specs))
+		c.at[global] = n
+		p.Specs = append(p.Specs, *s)
+		c.size += len(codec.Encode(s))
+	}
+	return n
+}
+
+// items appends the items of a map.
+func (c *partSplitter) items(node uint32, items []json.RawMessage) {
+	for i, item := range items {
+		p := c.last(4 + len(item))
+		if n := len(p.Items); n == 0 || p.Items[n-1].Node != node {
+			p.Items = append(p.Items, command.GraphItems{Node: node, First: uint32(i)})
+		}
+		x := &p.Items[len(p.Items)-1]
+		x.Values = append(x.Values, item)
+	}
+}
+
+// small reports whether the graph fits one command that also creates its tasks.
+func (c *partSplitter) small() bool { return len(c.list) == 1 && c.count <= command.MaxSubmit }

@@ -3,12 +3,17 @@ package submit
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
+	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -93,3 +98,105 @@ func New(cfg Config) *Submitter {
 
 // Limits returns the limits with their defaults.
 func (s *Submitter) Limits() Limits { return s.limits }
+
+// Proposer adds commands to the log, all in one entry, and returns their results once they are
+// applied. After an error, it is unknown whether they took effect.
+type Proposer interface {
+	Propose(ctx context.Context, cmds ...command.Command) ([]command.Result, error)
+}
+
+// ErrLowDisk is the error of a Proposer that refuses new work because the disk is nearly full.
+// The commands took no effect. Propose them again later.
+var ErrLowDisk = errors.New("low disk space")
+
+// ProposeAll proposes commands in order, in as many entries as their sizes require. After an
+// error, it returns the results of the entries before.
+func ProposeAll(ctx context.Context, p Proposer, cmds []command.Command) ([]command.Result, error) {
+	var all []command.Result
+	for len(cmds) > 0 {
+		n, size := 0, 0
+		for n < min(len(cmds), command.MaxSubmit) {
+			if size += command.SizeOf(cmds[n]); n > 0 && size > queue.CommandSize {
+				break
+			}
+			n++
+		}
+		results, err := p.Propose(ctx, cmds[:n]...)
+		if all = append(all, results...); err != nil {
+			return all, err
+		}
+		cmds = cmds[n:]
+	}
+	return all, nil
+}
+
+// Sender describes the client of a request that changes something.
+type Sender struct {
+	// Namespace is that of the request, if it has one. Uploaded blobs count towards its quota.
+	Namespace string
+	// Token and Digest are those of a command.Authorized. They are empty without authentication.
+	Token, Digest string
+	// NoBuiltin forbids calls of built-in tasks, whose arguments are code, such as SQL.
+	NoBuiltin bool
+}
+
+type senderKey struct{}
+
+// WithSender returns the context for all work of a request.
+func WithSender(ctx context.Context, s Sender) context.Context {
+	return context.WithValue(ctx, senderKey{}, s)
+}
+
+// SenderOf returns the sender of a request. It is zero for the node's own work.
+func SenderOf(ctx context.Context) Sender {
+	s, _ := ctx.Value(senderKey{}).(Sender)
+	return s
+}
+
+// lastID is the time in the newest id of this process, as queue.NewID takes it.
+var lastID atomic.Uint64
+
+// NewID returns a new id. Each id of a process is greater than the one before: they contain the
+// time in units of 1/4096 ms, as method 3 of RFC 9562, section 6.2.
+func NewID() queue.ID {
+	now := time.Now().UnixNano()
+	stamp := uint64(now/1e6)<<12 | uint64(now%1e6)*4096/1e6
+	for {
+		last := lastID.Load()
+		if at := max(stamp, last+1); lastID.CompareAndSwap(last, at) {
+			return queue.NewID(at, rand.Uint64())
+		}
+	}
+}
+
+// NewRunID returns a new id for a run. Its last four bytes are zero.
+func NewRunID() queue.ID { return NewID().Run() }
+
+// TraceOfRun returns the place in a trace that a run's metadata carry.
+func TraceOfRun(meta []byte) tracing.Context {
+	if !tracing.Mentioned(meta) {
+		return tracing.Context{}
+	}
+	var m struct {
+		Trace json.RawMessage `json:"trace"`
+	}
+	if json.Unmarshal(meta, &m) != nil {
+		return tracing.Context{}
+	}
+	return tracing.FromHeaders(m.Trace)
+}
+
+// TraceRun returns the metadata of a run that starts from a template, so that the run continues a
+// trace.
+func TraceRun(meta []byte, at tracing.Context) []byte {
+	var all map[string]json.RawMessage
+	if at.IsZero() || json.Unmarshal(meta, &all) != nil || all == nil {
+		return meta
+	}
+	all["trace"] = at.Headers()
+	out, err := json.Marshal(all)
+	if err != nil {
+		return meta
+	}
+	return out
+}

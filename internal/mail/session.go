@@ -2,10 +2,15 @@ package mail
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"net/textproto"
+	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	mail "github.com/wneessen/go-mail"
@@ -95,4 +100,84 @@ func (s *Session) IsEncrypted() bool {
 func (s *Session) Close() error {
 	s.line.close()
 	return nil
+}
+
+// line is the connection for one message. It closes the connection after errors
+// and at the end of the context, because the library does not always do so.
+type line struct {
+	sender *Sender
+	server *Server
+
+	mu     sync.Mutex
+	conn   net.Conn
+	closed bool
+}
+
+// dial connects to the server. It ignores the address of the library, which is wrong for
+// IPv6.
+func (l *line) dial(ctx context.Context, network, _ string) (net.Conn, error) {
+	conn, err := l.sender.Guard.DialContext(ctx, network, net.JoinHostPort(l.server.Host, strconv.Itoa(l.server.Port)))
+	if err != nil {
+		return nil, err
+	}
+	conn = &answers{Conn: conn}
+	if l.server.Security == Implicit {
+		secure := tls.Client(conn, l.sender.config(l.server))
+		if err := secure.HandshakeContext(ctx); err != nil {
+			_ = conn.Close()
+			return nil, err
+		}
+		conn = secure
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed {
+		_ = conn.Close()
+		return nil, net.ErrClosed
+	}
+	l.conn = conn
+	return conn, nil
+}
+
+func (l *line) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed = true; l.conn != nil {
+		_ = l.conn.Close()
+	}
+}
+
+// maxAnswer limits what a server can send before the client writes again, in bytes. The
+// library would keep an answer without end in memory.
+const maxAnswer = 256 << 10
+
+var errLongAnswer = errors.New("the mail server sent too long an answer")
+
+// answers limits the answers of a server.
+type answers struct {
+	net.Conn
+	received atomic.Int64 // bytes since the last Write
+}
+
+// Read implements net.Conn.
+func (a *answers) Read(p []byte) (int, error) {
+	n, err := a.Conn.Read(p)
+	if a.received.Add(int64(n)) > maxAnswer {
+		return 0, errLongAnswer
+	}
+	return n, err
+}
+
+// Write implements net.Conn.
+func (a *answers) Write(p []byte) (int, error) {
+	a.received.Store(0)
+	return a.Conn.Write(p)
+}
+
+// SyscallConn implements syscall.Conn, to check whether the server has closed the connection.
+func (a *answers) SyscallConn() (syscall.RawConn, error) {
+	if c, ok := a.Conn.(syscall.Conn); ok {
+		return c.SyscallConn()
+	}
+	return nil, errors.ErrUnsupported
 }

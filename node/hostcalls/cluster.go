@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -16,6 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/aws"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // clusterCalls implements capability.Cluster.
@@ -192,4 +194,83 @@ func (c clusterCalls) starter(t *queue.View) (*submit.Starter, error) {
 		t = &parent
 	}
 	return nil, nil //nolint:nilnil // a user has called it
+}
+
+// eventsForTasks limits the events that a task can read of an asset, like the API.
+const eventsForTasks = 100
+
+// asset returns the asset that an attempt names, in the namespace of its task.
+func (c clusterCalls) asset(ctx context.Context, task queue.ID, fence queue.Fence, name string) (workflow.AssetName, error) {
+	if !submit.IsName(name) {
+		return workflow.AssetName{}, fmt.Errorf("%q is not the name of an asset: %s", name, submit.NameRules["asset"])
+	}
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable)
+	if err != nil {
+		return workflow.AssetName{}, err
+	}
+	return workflow.AssetName{Namespace: t.Spec.Namespace, Name: name}, nil
+}
+
+// EmitAsset implements capability.Cluster.
+func (c clusterCalls) EmitAsset(ctx context.Context, task queue.ID, fence queue.Fence, id, name string, extra []byte) error {
+	of, err := c.asset(ctx, task, fence, name)
+	if err != nil {
+		return err
+	}
+	return c.propose(ctx, task, "asset event", &command.RecordAssetEvent{Namespace: of.Namespace, Name: of.Name, Extra: extra,
+		Idem: &command.Idempotency{Route: "emit", Key: id, Brief: true}})
+}
+
+// AssetEvents implements capability.Cluster.
+func (c clusterCalls) AssetEvents(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error) {
+	of, err := c.asset(ctx, task, fence, name)
+	if err != nil {
+		return nil, err
+	}
+	found, err := c.server.AssetEvents(of, eventsForTasks)
+	if err != nil {
+		c.server.Log.Error("the events of an asset cannot be read", "task", task, "err", err)
+		return nil, errors.New("the events of the asset cannot be read")
+	}
+	events := make([]wire.AssetEvent, 0, len(found))
+	for _, e := range slices.Backward(found) {
+		w := wire.AssetEvent{Number: e.Number, At: endpoint.TimeAt(e.At), Extra: e.Extra}
+		if !e.Task.IsZero() {
+			w.TaskID = e.Task.String()
+		}
+		events = append(events, w)
+	}
+	return json.Marshal(events)
+}
+
+// StartRun implements capability.Cluster. The run is not a child of the task: it starts now,
+// whatever becomes of the attempt.
+func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.Fence, id queue.ID, canvas []byte) error {
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Stale)
+	if err != nil {
+		return err
+	}
+	labels, err := c.server.Labels(task)
+	if err != nil {
+		return fmt.Errorf("read the labels of the task: %w", err)
+	}
+	run, err := c.submitter.Detached(ctx, &t, labels, &queue.ChildRun{ID: id, Canvas: canvas})
+	if err != nil || run == nil {
+		return err
+	}
+	for cmd, err := range run.Commands(&command.Idempotency{Route: "start", Key: id.String(), Brief: true}) {
+		if err != nil {
+			return err
+		}
+		switch cmd := cmd.(type) {
+		case *command.Submit:
+			cmd.Holder = task
+		case *command.SubmitStaged:
+			cmd.Holder = task
+		}
+		if err := c.propose(ctx, task, "run", cmd); err != nil {
+			return err
+		}
+	}
+	return nil
 }

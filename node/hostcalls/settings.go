@@ -1,15 +1,22 @@
 package hostcalls
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
+	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/connect/aws"
+	"github.com/windrow-dev/windrow/runtime/connect/tcp"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -120,4 +127,76 @@ func (l *Local) UploadEnvironment(ctx context.Context, namespace, module string,
 // UploadSettings returns the settings with which a DAG folder is imported. See upload.Receiver.
 func (l *Local) UploadSettings(namespace, module string) (json.RawMessage, error) {
 	return l.secrets.UploadSettings(namespace, module)
+}
+
+// Presign implements capability.Settings. If the task has no connection for the URL, the answer says so,
+// because the task can have a key of its own.
+func (c clusterCalls) Presign(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error) {
+	var ask aws.Presigning
+	if err := json.Unmarshal(request, &ask); err != nil {
+		return nil, fmt.Errorf("PRESIGN accepts {method, url, headers, expires}: %w", err)
+	}
+	u, err := url.Parse(ask.URL)
+	if err != nil {
+		return nil, fmt.Errorf("%.200q is not a valid URL", ask.URL)
+	}
+	spec, err := c.user(ctx, task, fence, u.Hostname())
+	if err != nil {
+		return nil, err
+	}
+	port, _ := strconv.Atoi(cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])) // 0 matches no connection
+	found, err := c.secrets.ForStream(spec, u.Hostname(), port)
+	if err == nil && found.Type != wire.ConnectionAWS {
+		err = fmt.Errorf("connection %s has type %s, not aws", found.Name, found.Type)
+	}
+	if err != nil {
+		return json.Marshal(map[string]string{"no_connection": err.Error()})
+	}
+	signed, err := c.aws.Presign(ctx, c.targetOf(found), &ask)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(map[string]string{"url": signed})
+}
+
+// destination is the argument of CONNECT.
+type destination struct {
+	Host    string `json:"host"`
+	Port    int    `json:"port"`
+	HostTLS bool   `json:"host_tls"`
+}
+
+func readDestination(q *worker.HostCall) (to destination, err error) {
+	if json.Unmarshal(q.Data, &to) != nil || to.Host == "" {
+		return to, &connect.Error{Kind: connect.Denied, Message: `CONNECT accepts {"host": NAME, "port": NUMBER}`}
+	}
+	return to, nil
+}
+
+// isPublic reports whether a server has allowed a stream that needs no connection.
+func isPublic(err error) bool {
+	e, ok := errors.AsType[*connect.Error](err)
+	return ok && e.Kind == connect.Public
+}
+
+// openPublic opens such a stream on this node. It needs no credentials, so its bytes pass no server.
+func openPublic(ctx context.Context, guard *egress.Guard, sessions *connect.Limit, q *worker.HostCall) (connect.Session, error) {
+	to, err := readDestination(q)
+	if err != nil {
+		return nil, err
+	}
+	host, err := egress.CanonicalHost(to.Host) // the spelling that the server has checked
+	if err != nil {
+		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+	}
+	return sessions.Open(q.Namespace, func() (connect.Session, error) { return tcp.OpenPublic(ctx, guard, host, to.Port) })
+}
+
+// CheckPublic implements capability.Settings.
+func (c clusterCalls) CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error) {
+	spec, err := c.specOf(ctx, task, fence, endpoint.Stale)
+	if err != nil {
+		return "", err
+	}
+	return spec.Namespace, c.secrets.CheckPublic(spec, host)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/replica"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/decide"
 )
 
 // State reads the replicated state. Its own methods read the current state machine, which
@@ -127,4 +128,16 @@ func (s State) Outboxes(namespace string) []command.Outbox {
 // Outbox implements webhooks.Backend.
 func (s State) Outbox(namespace, name string) (command.Outbox, bool) {
 	return s.Machine().Outbox(namespace, name)
+}
+
+// ItemTasks implements runs.GraphReader.
+func (s State) ItemTasks(namespace string, node queue.ID) ([]queue.ID, error) {
+	state, runs, err := s.DecisionState(node)
+	if err != nil || len(runs) == 0 {
+		return nil, err
+	}
+	if first, _, err := s.Run(namespace, runs[0]); err != nil || first.Kind != command.KindItems {
+		return nil, err
+	}
+	return decide.ItemTasks(state, runs), nil
 }

@@ -1,4 +1,12 @@
+// Package history counts what tasks did, by minute and by hour. It uses only integers, so
+// that all servers get the same numbers from the same log. It reads no clock.
 package history
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+)
 
 // Event is something that happens to a task.
 type Event uint8
@@ -76,4 +84,62 @@ func (c *Counts) Total() (n uint64) {
 		n += e
 	}
 	return n
+}
+
+// Histogram counts durations in bins whose width grows with the duration. A percentile is
+// off by at most 7 %. The bins are sorted, and none is empty.
+type Histogram []Bin
+
+// Bin counts the durations of one bin.
+type Bin struct {
+	At uint16
+	N  uint32
+}
+
+// subBins is the number of bins between a power of two and the next, as a power of two.
+const subBins = 3
+
+// binOf returns the bin of a duration in microseconds.
+func binOf(micros uint64) uint16 {
+	if micros < 1<<subBins {
+		return uint16(micros)
+	}
+	shift := bits.Len64(micros) - subBins - 1
+	return uint16(shift<<subBins) + uint16(micros>>shift)
+}
+
+// middleOf returns the duration in the middle of a bin, in microseconds.
+func middleOf(bin uint16) uint64 {
+	if bin < 2<<subBins {
+		return uint64(bin)
+	}
+	shift := bin>>subBins - 1
+	return uint64(bin-shift<<subBins)<<shift + 1<<(shift-1)
+}
+
+// add counts n durations of one bin.
+func (h *Histogram) add(bin uint16, n uint32) {
+	at, found := slices.BinarySearchFunc(*h, bin, func(b Bin, at uint16) int { return cmp.Compare(b.At, at) })
+	if !found {
+		*h = slices.Insert(*h, at, Bin{At: bin})
+	}
+	b := &(*h)[at]
+	b.N = uint32(min(uint64(b.N)+uint64(n), 1<<32-1))
+}
+
+// Quantile returns the duration in microseconds that a share of all durations does not
+// exceed. The share is given in percent. It returns 0 if there are none.
+func (h *Histogram) Quantile(percent uint64) uint64 {
+	sum := uint64(0)
+	for _, b := range *h {
+		sum += uint64(b.N)
+	}
+	rest := max((sum*percent+99)/100, 1)
+	for _, b := range *h {
+		if uint64(b.N) >= rest {
+			return middleOf(b.At)
+		}
+		rest -= uint64(b.N)
+	}
+	return 0
 }

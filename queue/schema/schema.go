@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 )
 
 // Limits of schemas and values.
@@ -217,4 +218,73 @@ func numbers(v any) error {
 		}
 	}
 	return nil
+}
+
+// Aliases returns all paths at which a call can pass the value that has a path such as "kwargs.password":
+// by position, by name, and in its input. s can be nil.
+func (s *Schema) Aliases(path string) []string {
+	if s == nil {
+		return nil
+	}
+	parts := strings.Split(path, ".")
+	form, inside := parts[0], parts[1:]
+	switch {
+	case form == "input" && s.input != "" && (len(inside) == 0 || s.compiled.Properties[inside[0]] == nil):
+		return s.pathsOf(s.input, inside)
+	case len(inside) == 0:
+	case form == "input", form == "kwargs":
+		return s.pathsOf(inside[0], inside[1:])
+	case form == "args":
+		if i, err := strconv.Atoi(inside[0]); err == nil && i >= 0 && i < len(s.args) {
+			return s.pathsOf(s.args[i], inside[1:])
+		}
+	}
+	return nil
+}
+
+func (s *Schema) pathsOf(parameter string, inside []string) []string {
+	paths := []string{"kwargs." + parameter, "input." + parameter}
+	if i := slices.Index(s.args, parameter); i >= 0 {
+		paths = append(paths, "args."+strconv.Itoa(i))
+	}
+	if parameter == s.input {
+		paths = append(paths, "input")
+	}
+	for i := range paths {
+		paths[i] = strings.Join(append([]string{paths[i]}, inside...), ".")
+	}
+	return paths
+}
+
+// allowing removes errors about unknown fields. It returns nil if no other
+// error remains.
+func allowing(e *jsonschema.ValidationError) *jsonschema.ValidationError {
+	switch e.ErrorKind.(type) {
+	case *kind.AdditionalProperties:
+		return nil
+	case *kind.Not:
+		return e
+	}
+	if len(e.Causes) == 0 {
+		return e
+	}
+	// Of several forms, one match is enough. All other causes must disappear.
+	anyIsEnough := false
+	switch e.ErrorKind.(type) {
+	case *kind.AnyOf, *kind.OneOf:
+		anyIsEnough = true
+	}
+	left := *e
+	left.Causes = nil
+	for _, c := range e.Causes {
+		if c = allowing(c); c != nil {
+			left.Causes = append(left.Causes, c)
+		} else if anyIsEnough {
+			return nil
+		}
+	}
+	if len(left.Causes) == 0 {
+		return nil
+	}
+	return &left
 }

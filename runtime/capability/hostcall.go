@@ -9,6 +9,7 @@ import (
 	"log/slog"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -198,4 +199,103 @@ func (s *Server) request(ctx context.Context, c *worker.HostCall, r *Request, bo
 		return nil, fmt.Errorf("connection %s: %w", r.Connection, err)
 	}
 	return answer, nil
+}
+
+// emitAsset reports a change of an asset. The sandbox puts an id before the argument of the
+// guest, so that the node can repeat the call.
+func (s *Server) emitAsset(ctx context.Context, c *worker.HostCall) error {
+	id, data, _ := bytes.Cut(c.Data, []byte("\n"))
+	var asked struct {
+		Asset string          `json:"asset"`
+		Extra json.RawMessage `json:"extra"`
+	}
+	if err := json.Unmarshal(data, &asked); err != nil {
+		return fmt.Errorf("EMIT needs an object with asset and extra: %w", err)
+	}
+	if len(asked.Extra) > queue.MaxInline {
+		return errors.New("extra has more than 64 KiB: store the data elsewhere, and emit its place")
+	}
+	return s.Cluster.EmitAsset(ctx, c.ID, c.Fence, string(id), asked.Asset, asked.Extra)
+}
+
+// startRun starts a canvas and returns the id of its run. The sandbox puts the id before the
+// canvas, so that the node can repeat the call.
+func (s *Server) startRun(ctx context.Context, c *worker.HostCall) ([]byte, error) {
+	text, canvas, _ := bytes.Cut(c.Data, []byte("\n"))
+	id, err := queue.ParseID(string(text))
+	if err != nil || id != id.Run() {
+		return nil, fmt.Errorf("%q is not the id of a run", text)
+	}
+	return text, s.Cluster.StartRun(ctx, c.ID, c.Fence, id, canvas)
+}
+
+// ErrConflict reports that another task has changed a state key that the attempt has read.
+var ErrConflict = errors.New("conflict")
+
+// readState reads a key of the key-value state. Sandboxes send the call.
+func (s *Server) readState(ctx context.Context, c *worker.HostCall) ([]byte, error) {
+	var asked struct {
+		Key    string `json:"key"`
+		Shared bool   `json:"shared"`
+	}
+	if err := json.Unmarshal(c.Data, &asked); err != nil {
+		return nil, err
+	}
+	if err := (&queue.StateChange{Key: asked.Key}).Check(); err != nil {
+		return nil, err
+	}
+	value, version, err := s.Cluster.StateEntry(ctx, c.ID, c.Fence, asked.Shared, asked.Key)
+	if err != nil {
+		return nil, err
+	}
+	if version == 0 {
+		return []byte("{}"), nil
+	}
+	return fmt.Appendf(nil, `{"version":%d,"value":%s}`, version, value), nil
+}
+
+// changeState changes the key-value state during an attempt.
+func (s *Server) changeState(ctx context.Context, c *worker.HostCall) error {
+	var asked struct {
+		ID      string              `json:"id"`
+		Changes []queue.StateChange `json:"changes"`
+	}
+	if err := json.Unmarshal(c.Data, &asked); err != nil {
+		return err
+	}
+	for i := range asked.Changes {
+		if err := asked.Changes[i].Check(); err != nil {
+			return err
+		}
+	}
+	return s.Cluster.ChangeState(ctx, c.ID, c.Fence, asked.ID, asked.Changes)
+}
+
+// spanNames has the names of the spans of host calls. An HTTP request has a span of its own.
+var spanNames = map[int32]string{
+	abi.OpKeep: "save checkpoint", abi.OpKept: "read checkpoint", abi.OpDescribe: "describe connection",
+	abi.OpEmit: "emit asset event", abi.OpStart: "start run", abi.OpEvents: "read asset events", abi.OpGet: "read state", abi.OpCommit: "change state",
+	abi.OpSecret: "read secret", abi.OpVariable: "read variable", abi.OpPresign: "presign URL", abi.OpSetVariable: "set variable",
+	abi.OpRuns: "read runs", abi.OpSteps: "read steps", abi.OpResult: "read result", abi.OpTrigger: "start workflow", abi.OpAPI: "call API",
+}
+
+// startSpan starts the span of a host call.
+func startSpan(ctx context.Context, operation int32) (context.Context, *tracing.Span) {
+	name := spanNames[operation]
+	if name == "" {
+		return ctx, nil
+	}
+	return tracing.Start(ctx, tracing.Internal, name)
+}
+
+// errorType returns the type of an error for a trace.
+func errorType(code int64) string {
+	switch code {
+	case abi.CodeConflict:
+		return "conflict"
+	case abi.CodeRefused:
+		return "refused"
+	default:
+		return "invalid_argument"
+	}
 }

@@ -2,6 +2,9 @@ package frame
 
 import (
 	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
 
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -73,3 +76,72 @@ func DecodeReply(b []byte) (HostCallReply, error) {
 	r.Data = d.bytes("reply", MaxReply)
 	return r, d.end()
 }
+
+// Requests contains the child runs, the deferral and the changes of the key-value state that
+// an attempt requests.
+// The parent must validate them like everything else from a child.
+type Requests struct {
+	Children []ChildRun `json:"children,omitempty"`
+	Defer    *Deferral  `json:"defer,omitempty"`
+	// State has the changes, a list of queue.StateChange.
+	State json.RawMessage `json:"state,omitempty"`
+}
+
+// ChildRun is a canvas to run, with an id that the child created.
+type ChildRun struct {
+	ID     string          `json:"id"`
+	Canvas json.RawMessage `json:"canvas"`
+}
+
+// Deferral ends the attempt and defers its task.
+type Deferral struct {
+	State   json.RawMessage `json:"state,omitempty"`
+	Wait    []string        `json:"wait,omitempty"`    // ids of runs
+	After   int64           `json:"after,omitempty"`   // in nanoseconds
+	Replace bool            `json:"replace,omitempty"` // the result of the only run becomes the task's
+
+	// These need a record. See queue.Deferral.
+	Any       bool     `json:"any,omitempty"`
+	Signals   []string `json:"signals,omitempty"`
+	Cancelled bool     `json:"cancelled,omitempty"`
+}
+
+// Check returns an error if a task cannot wait in this way. With a record, its function continues where it is.
+func (d *Deferral) Check(hasRecord bool) error {
+	switch {
+	case len(d.Wait) == 0 && d.After == 0 && len(d.Signals) == 0:
+		return errors.New("a task needs runs to wait for, a signal or a duration")
+	case d.After < 0 || d.After > MaxPause:
+		return errors.New("a task can wait for up to one year at a time")
+	case len(d.Wait) > MaxWait:
+		return fmt.Errorf("a task can wait for at most %d runs: put them into one group", MaxWait)
+	case len(d.Signals) > MaxSignals:
+		return fmt.Errorf("a task can wait for at most %d signals at a time", MaxSignals)
+	case len(d.State) > MaxState:
+		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", MaxState>>10)
+	case hasRecord && (d.Replace || d.State != nil), // only DEFER has these
+		!hasRecord && (d.Any || d.Cancelled || d.Signals != nil): // only WAIT has these
+		return errors.New("the wait mixes the arguments of DEFER and WAIT")
+	}
+	for _, name := range d.Signals {
+		if err := abi.CheckSignal(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// MaxSignals is the maximum number of signals that a task can wait for.
+const MaxSignals = 32
+
+// MaxRecord is the maximum size of a record in bytes.
+const MaxRecord = 48 << 20
+
+// MaxWait is the maximum number of runs that a task can wait for.
+const MaxWait = 1000
+
+// MaxState is the maximum size of a deferred task's state in bytes.
+const MaxState = 64 << 10
+
+// MaxPause is the maximum duration of a deferral in nanoseconds: about a year.
+const MaxPause = 366 * 24 * 3600 * 1e9

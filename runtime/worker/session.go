@@ -1,7 +1,9 @@
 package worker
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"sync/atomic"
 	"time"
 
@@ -160,4 +162,114 @@ func (t *session) hasUnreportedStart() bool {
 func (t *session) answer(j *job) {
 	j.phase = answering
 	t.out = append(t.out, j)
+}
+
+// guard stops the sandboxes before the leader can end the session.
+func (w *Worker) guard(ctx context.Context) {
+	timer := time.NewTimer(fenceAfter)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-w.renewed:
+		case <-timer.C:
+		}
+		w.mu.Lock()
+		left := time.Until(w.answered.Add(fenceAfter))
+		late := left <= 0 && !w.session.lost && len(w.session.jobs) > 0
+		w.mu.Unlock()
+		if late {
+			w.log.Warn("no leader responds: stopping all sandboxes", "for", fenceAfter)
+			w.killLost()
+		}
+		if left <= 0 {
+			left = fenceAfter
+		}
+		timer.Reset(left)
+	}
+}
+
+// killLost gives up all attempts that have not ended. Earlier results are still reported
+// if the session can continue.
+func (w *Worker) killLost() {
+	w.mu.Lock()
+	t := w.session
+	ids := t.lose()
+	empty := t.unreported() == 0
+	w.mu.Unlock()
+	for _, id := range ids {
+		w.cfg.Host.Kill(id, queue.ErrWorkerLost)
+	}
+	if empty {
+		w.renew(t)
+	}
+	signal(w.work) // end the connection, if there is one
+}
+
+// renew lets the next connection open a new session, after a lost one has nothing left
+// to report. The hello still lists the attempts that had begun, for the leader to count
+// them.
+func (w *Worker) renew(t *session) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.session == t && t.lost && !t.renewed && t.unreported() == 0 {
+		t.renewed = true
+		w.incarnation++
+	}
+}
+
+// Heartbeats carry the progress of attempts to the leader, which keeps the newest value
+// in memory. Only the last value is stored, with the outcome.
+const (
+	// progressEvery is the shortest time between two heartbeats that are only sent for
+	// progress.
+	progressEvery = 100 * time.Millisecond
+	// beatProgress is the approximate limit for the progress in one heartbeat, in bytes.
+	// The rest follows in the next one.
+	beatProgress = 256 << 10
+)
+
+// progressed stores an attempt's progress. It drops text that is not valid JSON, because
+// responses contain it unchanged.
+func (w *Worker) progressed(j *job, attempt uint32, b []byte) {
+	j.secrets.Load().Mask(b)
+	var compact bytes.Buffer
+	if json.Compact(&compact, b) != nil {
+		return
+	}
+	if w.cfg.Logs != nil {
+		w.cfg.Logs.Progress(j.id, attempt, compact.Bytes())
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	j.progress, j.unreported = compact.Bytes(), true
+}
+
+// unheard reports whether there is progress that no heartbeat has carried.
+func (t *session) unheard() bool {
+	if t.handed == 0 {
+		return false
+	}
+	for _, j := range t.jobs {
+		if j.unreported && j.phase == handed && j.begun() {
+			return true
+		}
+	}
+	return false
+}
+
+// resendProgress sends all progress again on a new connection, because a new leader does not
+// have it.
+func (t *session) resendProgress() {
+	for _, j := range t.jobs {
+		j.unreported = j.progress != nil
+	}
+}
+
+// lastWord adds an attempt's last progress to its outcome, if it is short enough.
+func (j *job) lastWord(r *host.Result) {
+	if len(j.progress) <= queue.MaxProgress {
+		r.Outcome.Progress = j.progress
+	}
 }

@@ -2,6 +2,8 @@ package guest
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"log/slog"
 	"runtime"
 	"strconv"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/sdk/guest/internal/stream"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Context belongs to one call of a handler. As a context.Context, it ends at the soft
@@ -202,3 +205,108 @@ type Steps struct {
 // HostCall performs an operation of the host for which this SDK has no method.
 // It returns ErrUnknownOp if the node does not support the operation.
 func (c *Context) HostCall(op int32, arg []byte) ([]byte, error) { return c.host.Call(op, arg) }
+
+// Checkpoint stores a JSON value for the next attempts at the task and replaces
+// the previous one. Use it for the progress of a long job, or for an id that
+// another system returned. When Checkpoint returns, a majority of the cluster's
+// servers has stored the value. It survives the loss of the worker and is
+// deleted with the task. Nil deletes the checkpoint. A value can have at most
+// 64 KiB. An attempt that saves more than fifty checkpoints a second is slowed
+// down.
+func (c *Context) Checkpoint(v any) error {
+	if v == nil {
+		_, err := c.host.Call(OpKeep, nil)
+		return err
+	}
+	b, err := encode(v)
+	if err == nil {
+		_, err = c.host.Call(OpKeep, b)
+	}
+	return err
+}
+
+// LoadCheckpoint decodes the latest checkpoint of this or an earlier attempt
+// into v, a pointer. It reports whether there is one.
+func (c *Context) LoadCheckpoint(v any) (bool, error) {
+	b, err := c.host.Call(OpKept, nil)
+	if err != nil || len(b) == 0 {
+		return false, err
+	}
+	if err := json.Unmarshal(b, v); err != nil {
+		return false, fmt.Errorf("the task checkpoint: %w", err)
+	}
+	return true, nil
+}
+
+// Emit reports a change of an asset, which starts the workflows that wait for it. Extra is any
+// value that can be encoded as JSON, or nil. The event exists when Emit returns, also if the
+// task fails later.
+func (c *Context) Emit(asset string, extra any) error {
+	arg, err := encode(struct {
+		Asset string `json:"asset"`
+		Extra any    `json:"extra,omitempty"`
+	}{asset, extra})
+	if err != nil {
+		return err
+	}
+	_, err = c.host.Call(OpEmit, arg)
+	return err
+}
+
+// AssetEvents returns the newest 100 events of an asset, oldest first.
+func (c *Context) AssetEvents(asset string) ([]wire.AssetEvent, error) {
+	answer, err := c.host.Call(OpEvents, []byte(asset))
+	if err != nil {
+		return nil, err
+	}
+	var events []wire.AssetEvent
+	err = json.Unmarshal(answer, &events)
+	return events, err
+}
+
+// newLogger returns a logger that writes each record as a line of text, with
+// one host call.
+func newLogger(h Host, level slog.Level) *slog.Logger {
+	return slog.New(&logHandler{h, level})
+}
+
+// logHandler creates a slog.TextHandler on first use, because that takes as long as a
+// small task.
+type logHandler struct {
+	host  Host
+	level slog.Level
+}
+
+func (h *logHandler) text() slog.Handler {
+	return slog.NewTextHandler(logWriter{h.host}, &slog.HandlerOptions{Level: h.level, ReplaceAttr: utc})
+}
+
+// Enabled implements slog.Handler.
+func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= h.level }
+
+// Handle implements slog.Handler.
+func (h *logHandler) Handle(ctx context.Context, r slog.Record) error { return h.text().Handle(ctx, r) }
+
+// WithAttrs implements slog.Handler.
+func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler { return h.text().WithAttrs(attrs) }
+
+// WithGroup implements slog.Handler.
+func (h *logHandler) WithGroup(name string) slog.Handler { return h.text().WithGroup(name) }
+
+// utc formats the time of a record in UTC, like all other times in Windrow.
+func utc(groups []string, a slog.Attr) slog.Attr {
+	if len(groups) == 0 && a.Key == slog.TimeKey && a.Value.Kind() == slog.KindTime {
+		return slog.String(a.Key, a.Value.Time().UTC().Format(time.RFC3339Nano))
+	}
+	return a
+}
+
+// logWriter writes to the attempt's log.
+type logWriter struct{ h Host }
+
+// Write implements io.Writer. It ignores errors, because a full log must not
+// fail the task.
+func (w logWriter) Write(p []byte) (int, error) {
+	_, _ = w.h.Call(OpLog, p)
+	return len(p), nil
+}

@@ -53,13 +53,13 @@ func TestNodeKinds_areKnownEverywhere(t *testing.T) {
 
 // TestNodeLogic_isDecided verifies that the leader handles each kind of logic.
 func TestNodeLogic_isDecided(t *testing.T) {
-	decide := source(t, "../decide/node.go")
+	decide := source(t, "../decide/evaluation.go")
 	for f := range reflect.TypeFor[dag.NodeLogic]().Fields() {
 		if f.Name == "Call" || f.Type.Kind() != reflect.Pointer { // these prepare a task or are conditions
 			continue
 		}
 		if !regexp.MustCompile(`\bcase r\.` + f.Name + `\b`).MatchString(decide) {
-			t.Errorf("the leader ignores dag.NodeLogic.%s: add it to evaluation.decide in workflow/decide/node.go", f.Name)
+			t.Errorf("the leader ignores dag.NodeLogic.%s: add it to evaluation.decide in workflow/decide/evaluation.go", f.Name)
 		}
 	}
 }

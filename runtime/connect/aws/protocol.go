@@ -4,11 +4,16 @@
 package aws
 
 import (
+	"cmp"
 	"context"
+	"encoding/xml"
+	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -149,3 +154,67 @@ func (s *session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	s.up.Forward(metadataWriter{w}, r, x)
 }
+
+// wrongKey lists the error codes for wrong access keys.
+var wrongKey = []string{"InvalidAccessKeyId", "InvalidClientTokenId", "SignatureDoesNotMatch", "ExpiredToken", "AuthFailure"}
+
+// Test implements connect.Tester. It asks AWS for the owner of the access key, and other
+// systems for their buckets.
+func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status, error) {
+	s, err := newSession(to)
+	if err != nil {
+		return connect.Status{}, err
+	}
+	if s.up, s.keys, err = p.upstreams.ForTest(to); err != nil {
+		return connect.Status{}, err
+	}
+	region := cmp.Or(s.region, defaultRegion)
+	ask := &destination{scope{"sts", region},
+		&url.URL{Scheme: "https", Host: "sts." + region + domains[0], Path: "/", RawQuery: "Action=GetCallerIdentity&Version=2011-06-15"}}
+	if s.endpoint != nil {
+		ask, s.services = &destination{scope{storage, region}, s.endpoint.JoinPath("/")}, []string{storage}
+	}
+	r := (&http.Request{Method: http.MethodGet, Header: http.Header{}}).WithContext(ctx)
+	if err := s.sign(r, ask); err != nil {
+		return connect.Status{}, err
+	}
+	resp, err := s.up.Send(r)
+	if err != nil {
+		return connect.Status{}, err
+	}
+	defer resp.Body.Close()
+	var answer struct {
+		Arn   string `xml:"GetCallerIdentityResult>Arn"`
+		Code  string
+		Error struct{ Code string }
+	}
+	// A system that does not answer in XML is described by its status alone.
+	_ = xml.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&answer)
+	code := answer.Code + answer.Error.Code
+	switch {
+	case slices.Contains(wrongKey, code):
+		return connect.Status{}, fmt.Errorf("wrong access key or secret key: the system says %s", code)
+	case resp.StatusCode >= http.StatusBadRequest && code != "AccessDenied": // the key can be fine for other requests
+		return connect.Status{}, fmt.Errorf("the system responds with status %s %s", resp.Status, code)
+	}
+	return connect.Status{Version: cmp.Or(answer.Arn, resp.Header.Get("Server"), "S3"), TLS: resp.TLS != nil}, nil
+}
+
+// metadataWriter passes on the names of an object's metadata in lower case, as S3 stores them. SDKs
+// take them from the names of headers, whose case net/http changes.
+type metadataWriter struct{ http.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter.
+func (w metadataWriter) WriteHeader(status int) {
+	h := w.Header()
+	for name, values := range h { // order: each header is renamed alone
+		if strings.HasPrefix(name, "X-Amz-Meta-") {
+			delete(h, name)
+			h[strings.ToLower(name)] = values
+		}
+	}
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap returns the writer for an http.ResponseController.
+func (w metadataWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

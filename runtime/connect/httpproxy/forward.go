@@ -2,6 +2,7 @@ package httpproxy
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,9 +11,11 @@ import (
 	"net/http/httptrace"
 	"net/http/httputil"
 	"net/textproto"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
+	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
@@ -203,4 +206,29 @@ func (u *Upstream) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if !connect.IsClosed(err) && !strings.HasSuffix(err.Error(), closedIdle) {
 		_, _ = fmt.Fprintf(guest, "windrow: connection %s: %s\r\n\r\n", u.name, connect.Explain(err).Message)
 	}
+}
+
+// Span is the span of a request to an external system.
+type Span struct{ span *tracing.Span }
+
+// StartSpan starts the span of a request. The system can continue the trace, unless the guest has
+// sent it another place. The span has neither path nor query, because they can contain arguments.
+func StartSpan(r *http.Request) (context.Context, Span) {
+	ctx, span := tracing.Start(r.Context(), tracing.Client, r.Method,
+		tracing.String(tracing.HTTPMethod, r.Method), tracing.String(tracing.ServerAddress, r.URL.Hostname()))
+	if span != nil && r.Header.Get("Traceparent") == "" {
+		tracing.Of(ctx).Each(r.Header.Set)
+	}
+	return ctx, Span{span}
+}
+
+// End ends the span when the header of the response has arrived, or with an error.
+func (s Span) End(resp *http.Response, err error) {
+	if err == nil {
+		s.span.Set(tracing.Int(tracing.HTTPStatus, resp.StatusCode))
+		if resp.StatusCode >= http.StatusBadRequest {
+			s.span.Fail(strconv.Itoa(resp.StatusCode))
+		}
+	}
+	s.span.EndWith(err)
 }

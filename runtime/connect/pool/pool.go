@@ -7,12 +7,17 @@ package pool
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue/tracing"
@@ -311,4 +316,138 @@ func (p *Pool[C]) Close() error {
 	p.mu.Unlock()
 	p.tasks.Wait()
 	return nil
+}
+
+const (
+	defaultSize = 10
+	maxSize     = 1000
+)
+
+// Size returns the maximum number of connections to a target from this server: the
+// setting pool_size of the connection, or 10. With 0, there is no limit, and no connection is kept.
+func Size(to *connect.Target) (int, error) {
+	raw := strings.Trim(string(to.Extra["pool_size"]), `"`) // imported settings are often text
+	if raw == "" || raw == "null" {
+		return defaultSize, nil
+	}
+	n, err := strconv.Atoi(raw)
+	if err != nil || n < 0 || n > maxSize {
+		return 0, &connect.Error{Kind: connect.Denied, Message: fmt.Sprintf("the extra setting pool_size must be a number from 0 to %d", maxSize)}
+	}
+	return n, nil
+}
+
+// Lease is a connection that one attempt uses.
+type Lease[C Conn] struct {
+	Conn C
+
+	pool     *Pool[C]
+	group    *group[C]
+	to       connect.Target
+	kept     bool      // an earlier attempt has used the connection
+	opened   time.Time // when the login began
+	returned time.Time // when Keep had reset the connection
+}
+
+// Keep resets the connection and keeps it for the next attempt. It closes the connection
+// if this fails, if the connection is old, or if pool_size is 0.
+func (l *Lease[C]) Keep() error {
+	if l.group.size == 0 || l.isOld() {
+		l.Drop()
+		return nil
+	}
+	// The attempt may have ended, so its context does not count.
+	if err := l.reset(context.Background()); err != nil {
+		l.Drop()
+		return err
+	}
+	l.returned = time.Now()
+	l.end(true)
+	return nil
+}
+
+// Drop closes the connection.
+func (l *Lease[C]) Drop() {
+	_ = l.Conn.Close()
+	l.end(false)
+}
+
+func (l *Lease[C]) isOld() bool { return time.Since(l.opened) > ageLimit }
+
+func (l *Lease[C]) reset(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, resetLimit)
+	defer cancel()
+	return l.Conn.Reset(ctx)
+}
+
+// end lets the next caller of the group continue.
+func (l *Lease[C]) end(keep bool) {
+	p, g := l.pool, l.group
+	defer p.tasks.Done()
+	p.uses(userOf(&l.to), -1)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	g.used--
+	if keep {
+		g.idle = append(g.idle, l)
+	}
+	if !p.has(g) {
+		p.discard(g, func(*Lease[C]) bool { return true })
+	}
+	if g.size > 0 {
+		<-g.turns
+	}
+}
+
+// idleCheck is the time between two searches for old connections.
+const idleCheck = 15 * time.Second
+
+// closeIdle closes unused connections until the pool is closed.
+func (p *Pool[C]) closeIdle() {
+	ticker := time.NewTicker(idleCheck)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			p.closeUnused()
+		case <-p.stop:
+			return
+		}
+	}
+}
+
+// closeUnused closes unused connections that are old or dead, and forgets groups without
+// connections.
+func (p *Pool[C]) closeUnused() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, g := range p.groups {
+		p.discard(g, func(l *Lease[C]) bool { return l.isOld() || !l.Conn.Alive() })
+		if g.used+len(g.idle) == 0 {
+			p.retire(g)
+		}
+	}
+}
+
+// Alive reports whether the other side has neither closed an unused connection nor sent
+// anything.
+func Alive(c net.Conn) bool {
+	if t, ok := c.(*tls.Conn); ok {
+		c = t.NetConn()
+	}
+	s, ok := c.(syscall.Conn)
+	if !ok {
+		return true
+	}
+	raw, err := s.SyscallConn()
+	if err != nil {
+		return false
+	}
+	alive := false
+	err = raw.Read(func(fd uintptr) bool {
+		_, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
+		alive = err == syscall.EAGAIN
+		return true
+	})
+	return err == nil && alive
 }

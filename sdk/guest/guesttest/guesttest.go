@@ -19,11 +19,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/guest"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Attempt is a finished attempt.
@@ -303,4 +305,52 @@ func withoutTime(line []byte) []byte {
 		}
 	}
 	return line
+}
+
+// WithEvents adds events of an asset, with their extra data.
+func WithEvents(asset string, extra ...any) Option {
+	return func(h *host) {
+		for _, one := range extra {
+			h.events[asset] = append(h.events[asset], mustJSON(one))
+		}
+	}
+}
+
+// asset reports or reads events of assets.
+func (h *host) asset(op int32, arg []byte) ([]byte, error) {
+	if op == guest.OpEmit {
+		var event struct {
+			Asset string          `json:"asset"`
+			Extra json.RawMessage `json:"extra"`
+		}
+		err := json.Unmarshal(arg, &event)
+		h.attempt.Events[event.Asset] = append(h.attempt.Events[event.Asset], event.Extra)
+		h.events[event.Asset] = append(h.events[event.Asset], event.Extra)
+		return nil, err
+	}
+	events := []wire.AssetEvent{}
+	for i, extra := range h.events[string(arg)] {
+		events = append(events, wire.AssetEvent{Number: uint64(i) + 1, Extra: extra})
+	}
+	return json.Marshal(events)
+}
+
+// WithSecret sets a secret of the namespace.
+func WithSecret(name, value string) Option { return func(h *host) { h.secrets[name] = value } }
+
+// WithVariable sets a variable of the namespace.
+func WithVariable(name string, value any) Option {
+	return func(h *host) { h.variables[name] = mustJSON(value) }
+}
+
+// secret returns a secret that the task declares.
+func (h *host) secret(name string) ([]byte, error) {
+	value, ok := h.secrets[name]
+	switch {
+	case !slices.Contains(h.capabilities, "secret:"+name):
+		return nil, &guest.HostError{Code: abi.CodeRefused, Message: fmt.Sprintf("the task does not name secret %q: add guest.Secrets(%q) to it", name, name)}
+	case !ok:
+		return nil, &guest.HostError{Code: abi.CodeRefused, Message: "this test has no secret " + name + ": add guesttest.WithSecret"}
+	}
+	return []byte(value), nil
 }
