@@ -38,7 +38,8 @@ func TestOutletsOfAWorkflow(t *testing.T) {
 	b.succeed(task, "1")
 	for _, name := range []string{"sales", "stock"} {
 		var a wire.Asset
-		if b.do("GET", "/v1/assets/"+name, "").ok(200, &a); len(a.Newest) != 1 || a.Newest[0].TaskID != task.String() {
+		b.do("GET", "/v1/assets/"+name, "").ok(200, &a)
+		if len(a.Newest) != 1 || a.Newest[0].TaskID != task.String() {
 			t.Errorf("%+v", a)
 		}
 	}

@@ -45,7 +45,8 @@ func TestBackup_isStreamed(t *testing.T) {
 		t.Errorf("%d bytes, %v", len(a.body), a.header)
 	}
 	digest := "sha256:" + strings.Repeat("0", 64)
-	if b.do("GET", "/v1/backup?since=1h&after="+digest, "").ok(200, nil); spied.from.After != digest {
+	b.do("GET", "/v1/backup?since=1h&after="+digest, "").ok(200, nil)
+	if spied.from.After != digest {
 		t.Errorf("%+v", spied.from)
 	}
 	for _, query := range []string{"after=x&since=1h", "after=" + digest, "since=never&after=" + digest} {

@@ -37,11 +37,13 @@ func TestListTasks(t *testing.T) {
 		var list wire.List[wire.Task]
 		b.do("GET", "/v1/tasks?limit=10&cursor="+next, "").ok(200, &list)
 		for _, item := range list.Items {
-			if n++; item.ID != ids[25-n].String() {
+			n++
+			if item.ID != ids[25-n].String() {
 				t.Fatalf("place %d has %s", n, item.ID)
 			}
 		}
-		if next = list.NextCursor; next == "" {
+		next = list.NextCursor
+		if next == "" {
 			break
 		}
 	}

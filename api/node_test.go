@@ -230,7 +230,8 @@ func (b *bench) tasks() (list []queue.View) {
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		if list, f.Before = append(list, page.Items...), page.Next; page.Next.IsZero() {
+		list, f.Before = append(list, page.Items...), page.Next
+		if page.Next.IsZero() {
 			return list
 		}
 	}

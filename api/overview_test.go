@@ -106,13 +106,15 @@ func TestOverview_listsFailuresUntilTheyAreRetriedOrDismissed(t *testing.T) {
 	b.do("POST", "/v1/tasks/dismiss", `{"ids":["`+named.String()+`"]}`).ok(200, nil)
 	want("1 etl.load", "1 etl.main")
 	var open wire.List[wire.Task]
-	if b.do("GET", "/v1/tasks?open&cause="+cause, "").ok(200, &open); len(open.Items) != 1 || open.Items[0].ID != last.String() || !b.task(named).Dismissed {
+	b.do("GET", "/v1/tasks?open&cause="+cause, "").ok(200, &open)
+	if len(open.Items) != 1 || open.Items[0].ID != last.String() || !b.task(named).Dismissed {
 		t.Errorf("open tasks %+v", open.Items)
 	}
 
 	var done wire.Dismissed
 	for lastAt, n := range map[string]int{`,"last_at":"2020-01-01T00:00:00Z"`: 0, "": 1} {
-		if b.do("POST", "/v1/tasks/dismiss", `{"cause":"`+cause+`"`+lastAt+`}`).ok(200, &done); done.Dismissed != n {
+		b.do("POST", "/v1/tasks/dismiss", `{"cause":"`+cause+`"`+lastAt+`}`).ok(200, &done)
+		if done.Dismissed != n {
 			t.Errorf("dismissed %d with %q, want %d", done.Dismissed, lastAt, n)
 		}
 	}

@@ -72,7 +72,8 @@ func TestRevokeTasks_countsEachTaskOnce(t *testing.T) {
 		want      int
 	}{{"false", 1}, {"false", 0}, {"true", 1}, {"true", 0}} {
 		var out wire.RevokedMany
-		if b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load","terminate":`+c.terminate+`}`).ok(200, &out); out.Revoked != c.want {
+		b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load","terminate":`+c.terminate+`}`).ok(200, &out)
+		if out.Revoked != c.want {
 			t.Errorf("request %d: %+v, want %d", i, out, c.want)
 		}
 	}
@@ -92,7 +93,8 @@ func TestRevokeTasks_skipsNoUpcomingTaskAfterARefusal(t *testing.T) {
 	b.canvas(`{"chain":[{"task":"etl.main"},{"task":"etl.main"},{"map":{"task":{"task":"etl.load"},"items":[1,2,3,4,5,6,7,8,9]}}]}`)
 	b.succeed(b.find(func(*queue.View) bool { return true }), "1")
 	var out wire.RevokedMany
-	if b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load","limit":1}`).ok(200, &out); out != (wire.RevokedMany{Revoked: 1, More: true}) {
+	b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load","limit":1}`).ok(200, &out)
+	if out != (wire.RevokedMany{Revoked: 1, More: true}) {
 		t.Errorf("%+v", out)
 	}
 }

@@ -173,7 +173,8 @@ func TestCanvasRefusals(t *testing.T) {
 	b.do("POST", "/v1/canvas", `{"chain":[{"task":"etl.nothing"}]}`).problem(404, "task_not_found")
 	b.do("POST", "/v1/canvas", `{"chain":[{"task":"nothing.main"}]}`).problem(404, "module_not_found")
 	var list wire.List[wire.Run]
-	if b.do("GET", "/v1/runs", "").ok(200, &list); len(list.Items) != 0 {
+	b.do("GET", "/v1/runs", "").ok(200, &list)
+	if len(list.Items) != 0 {
 		t.Errorf("%d runs", len(list.Items))
 	}
 }
@@ -218,7 +219,8 @@ func TestLargeCanvas(t *testing.T) {
 	}
 	a := b.do("POST", "/v1/canvas", body.String(), "Idempotency-Key: k")
 	var s wire.Started
-	if a.ok(202, &s); s.ID != id.String() || a.header.Get(wire.HeaderReplayed) != "true" {
+	a.ok(202, &s)
+	if s.ID != id.String() || a.header.Get(wire.HeaderReplayed) != "true" {
 		t.Errorf("%+v %v", s, a.header)
 	}
 	b.do("POST", "/v1/canvas", `{"group":[]}`, "Idempotency-Key: k").problem(409, "idempotency_conflict")
@@ -315,7 +317,8 @@ func TestListRuns(t *testing.T) {
 			for _, r := range page.Items {
 				ids = append(ids, r.ID)
 			}
-			if next = page.NextCursor; next == "" {
+			next = page.NextCursor
+			if next == "" {
 				return ids
 			}
 		}
@@ -357,7 +360,8 @@ func TestRunTasks(t *testing.T) {
 		for _, n := range page.Items {
 			nodes = append(nodes, n.Node+string(n.Result))
 		}
-		if next = page.NextCursor; next == "" {
+		next = page.NextCursor
+		if next == "" {
 			break
 		}
 	}
@@ -378,16 +382,19 @@ func TestControlRun(t *testing.T) {
 	id := b.canvas(`{"chain":[{"task":"etl.load"},{"task":"etl.main"}]}`)
 	path := "/v1/runs/" + id.String()
 	var s wire.Started
-	if b.do("POST", path+"/pause", "").ok(200, &s); !s.Paused || s.State != "running" || !b.run(id).Paused {
+	b.do("POST", path+"/pause", "").ok(200, &s)
+	if !s.Paused || s.State != "running" || !b.run(id).Paused {
 		t.Errorf("%+v", s)
 	}
 	s = wire.Started{}
-	if b.do("POST", path+"/resume", "{}", "Idempotency-Key: r").ok(200, &s); s.Paused {
+	b.do("POST", path+"/resume", "{}", "Idempotency-Key: r").ok(200, &s)
+	if s.Paused {
 		t.Errorf("%+v", s)
 	}
 	b.do("POST", path+"/resume", `{"x":1}`).problem(400, "invalid_field")
 	for range 2 {
-		if b.do("POST", path+"/cancel", "").ok(200, &s); s.State != "cancelled" {
+		b.do("POST", path+"/cancel", "").ok(200, &s)
+		if s.State != "cancelled" {
 			t.Errorf("%+v", s)
 		}
 	}

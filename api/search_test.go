@@ -22,7 +22,8 @@ func (b *bench) search(text string) (found []string) {
 		for _, t := range page.Items {
 			found = append(found, t.Arguments)
 		}
-		if cursor = "&cursor=" + page.NextCursor; page.NextCursor == "" {
+		cursor = "&cursor=" + page.NextCursor
+		if page.NextCursor == "" {
 			slices.Sort(found)
 			return found
 		}
@@ -114,14 +115,16 @@ func TestMap_namesAndListsItsFailedItemsFirst(t *testing.T) {
 	b.succeed(items.Plus(3), "3")
 
 	var run wire.Run
-	if b.do("GET", path+"?wait=1m", "").ok(200, &run); run.Error.Message != "item 1 (customer_id=4711) failed: TypeError: no address" {
+	b.do("GET", path+"?wait=1m", "").ok(200, &run)
+	if run.Error.Message != "item 1 (customer_id=4711) failed: TypeError: no address" {
 		t.Errorf("the run has the error %+v", run.Error)
 	}
 	if x := read().Items; x.Total != 3 || x.Failed != 1 || x.Succeeded != 2 || x.First[0].Index != 1 || x.First[0].Task.Arguments != "customer_id=4711" {
 		t.Errorf("the items are %+v", x)
 	}
 	var list wire.List[wire.Run]
-	if b.do("GET", "/v1/runs", "").ok(200, &list); len(list.Items) != 1 {
+	b.do("GET", "/v1/runs", "").ok(200, &list)
+	if len(list.Items) != 1 {
 		t.Errorf("the runs are %+v", list.Items)
 	}
 	b.do("GET", "/v1/runs?kind=items", "").ok(200, &list)

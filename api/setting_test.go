@@ -141,7 +141,8 @@ func TestConnectionForms(t *testing.T) {
 	} {
 		var c wire.Connection
 		b.do("DELETE", "/v1/connections/c", "")
-		if b.do("PUT", "/v1/connections/c", body).ok(201, &c); c.BaseURL != want {
+		b.do("PUT", "/v1/connections/c", body).ok(201, &c)
+		if c.BaseURL != want {
 			t.Errorf("%s leads to %s", body, c.BaseURL)
 		}
 	}

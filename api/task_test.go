@@ -381,7 +381,8 @@ func TestIdempotency_isPerNamespace(t *testing.T) {
 		b := start(t)
 		b.submit(`{"task":"etl.load"}`)
 		var out wire.RevokedMany
-		if b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load"}`, "Idempotency-Key: same").ok(200, &out); out.Revoked != 1 {
+		b.do("POST", "/v1/tasks/revoke", `{"task":"etl.load"}`, "Idempotency-Key: same").ok(200, &out)
+		if out.Revoked != 1 {
 			t.Errorf("%s: %+v", b.ns, out)
 		}
 		b.do("PUT", "/v1/workflows/etl", `{"schedule":"@daily","tasks":{"a":{"task":"etl.load"}}}`).ok(201, nil)
@@ -405,7 +406,8 @@ func TestRevoke(t *testing.T) {
 	id := b.submit(`{"task":"etl.load"}`)
 	path := "/v1/tasks/" + id.String() + "/revoke"
 	running := b.node.Assign(t, id)
-	if b.do("POST", path, "").ok(200, nil); wire.Final(b.task(id).State) {
+	b.do("POST", path, "").ok(200, nil)
+	if wire.Final(b.task(id).State) {
 		t.Fatal("a running task has ended without terminate")
 	}
 	b.do("POST", path, `{"terminate":1}`).problem(400, "invalid_field")

@@ -68,13 +68,16 @@ func TestDefaultsApply(t *testing.T) {
 	if s.Queue != "slow" || s.Priority != 0 || s.Timeout != 5e9 || s.SoftTimeout != 0 || s.Retry.Max != 0 || s.Pool != "other" || s.PoolSlots != 1 || s.AckEarly {
 		t.Errorf("%+v", s)
 	}
-	if s = spec(`{"task":"mail.send","input":{"to":[]},"soft_timeout":"1m"}`); s.SoftTimeout != 60e9 || s.Timeout <= 60e9 {
+	s = spec(`{"task":"mail.send","input":{"to":[]},"soft_timeout":"1m"}`)
+	if s.SoftTimeout != 60e9 || s.Timeout <= 60e9 {
 		t.Errorf("%+v", s)
 	}
-	if s = spec(`{"task":"mail.send","input":{"to":[]},"ignore_result":false}`); s.IgnoreResult {
+	s = spec(`{"task":"mail.send","input":{"to":[]},"ignore_result":false}`)
+	if s.IgnoreResult {
 		t.Error("false does not override the task's ignore_result")
 	}
-	if s = spec(`{"task":"mail.free"}`); s.Queue != "default" || s.Pool != "" {
+	s = spec(`{"task":"mail.free"}`)
+	if s.Queue != "default" || s.Pool != "" {
 		t.Errorf("%+v", s)
 	}
 	if d := b.stored(b.submit(`{"task":"mail.send","input":{"to":[]}}`)); string(d.Payload.Labels) != `{"a":"1","b":"2"}` || d.ConcurrencyKey != "k" ||

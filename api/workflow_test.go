@@ -98,7 +98,8 @@ func TestWorkflow_upstreamNodes(t *testing.T) {
 		t.Errorf("run: %v", r.Upstream)
 	}
 	var list wire.List[wire.Workflow]
-	if b.do("GET", "/v1/workflows", "").ok(200, &list); list.Items[0].Upstream != nil {
+	b.do("GET", "/v1/workflows", "").ok(200, &list)
+	if list.Items[0].Upstream != nil {
 		t.Errorf("in the list: %v", list.Items[0].Upstream)
 	}
 }
@@ -156,16 +157,19 @@ func TestWorkflowRun(t *testing.T) {
 	var list wire.List[wire.Run]
 	b.do("GET", "/v1/runs?workflow=etl&state=running&kind=workflow", "").ok(200, &list)
 	var none wire.List[wire.Run]
-	if b.do("GET", "/v1/runs?workflow=other", "").ok(200, &none); len(none.Items) != 0 || len(list.Items) != 1 {
+	b.do("GET", "/v1/runs?workflow=other", "").ok(200, &none)
+	if len(none.Items) != 0 || len(list.Items) != 1 {
 		t.Errorf("%+v", list)
 	}
 	b.succeed(id.Plus(1), "1")
 	b.fail(id.Plus(2), "x", "")
-	if r = b.run(id); r.Tasks["report"].State != "upstream_failed" || r.Tasks["check-link_error-0"].State != "pending" {
+	r = b.run(id)
+	if r.Tasks["report"].State != "upstream_failed" || r.Tasks["check-link_error-0"].State != "pending" {
 		t.Errorf("%+v", r)
 	}
 	b.succeed(id.Plus(4), "1")
-	if r = b.run(id); r.State != "failed" {
+	r = b.run(id)
+	if r.State != "failed" {
 		t.Errorf("%+v", r)
 	}
 	b.clear(id)
@@ -282,7 +286,8 @@ func TestAnswer(t *testing.T) {
 	b.do("POST", path+"/signals/other", `5`).problem(409, wire.CodeConflict) // no step would receive it
 	b.do("POST", path+"/signals/go", `5`).ok(200, nil)
 	var r wire.Run
-	if b.do("GET", path+"?wait=1m", "").ok(200, &r); r.State != "success" || string(r.Tasks["go"].Result) != "5" {
+	b.do("GET", path+"?wait=1m", "").ok(200, &r)
+	if r.State != "success" || string(r.Tasks["go"].Result) != "5" {
 		t.Errorf("%+v", r)
 	}
 }
@@ -301,7 +306,8 @@ func TestWorkflowSchedule(t *testing.T) {
 		t.Errorf("%+v %v", plan, err)
 	}
 	b.do("POST", "/v1/workflows/etl/pause", "").ok(200, nil)
-	if b.do("GET", "/v1/schedules/etl", "").ok(200, &s); !s.Paused {
+	b.do("GET", "/v1/schedules/etl", "").ok(200, &s)
+	if !s.Paused {
 		t.Errorf("%+v", s)
 	}
 	b.do("POST", "/v1/workflows/etl/resume", "").ok(200, nil)

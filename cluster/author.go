@@ -74,7 +74,8 @@ func (a *authors) prepare(l *raft.Log) error {
 		if err != nil {
 			return fmt.Errorf("read what other servers have skipped of log entry %d: %w", l.Index, err)
 		}
-		if a.term, a.known = l.Term, known; known < l.Index {
+		a.term, a.known = l.Term, known
+		if known < l.Index {
 			if tries == 10 {
 				n.log.Warn("waiting for other servers to apply a log entry that another version of windrowd wrote", "index", l.Index)
 			}

@@ -64,7 +64,8 @@ func (s *mixedServer) run(program string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if s.cfg.Program, s.program = program, s.replica; program == faulty {
+	s.cfg.Program, s.program = program, s.replica
+	if program == faulty {
 		s.program = faultyState{s.replica}
 	}
 	if err := s.start(); err != nil {

@@ -149,7 +149,8 @@ func (n *Node) servePropose(ctx context.Context, b []byte) ([]byte, error) {
 	results := make([]command.Result, len(cmds))
 	let := make([][]byte, 0, len(cmds))
 	for i, cmd := range cmds {
-		if results[i] = n.cfg.Check(cmd); results[i].Code == command.OK {
+		results[i] = n.cfg.Check(cmd)
+		if results[i].Code == command.OK {
 			let = append(let, cmd)
 		}
 	}

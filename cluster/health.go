@@ -20,7 +20,8 @@ func (n *Node) watchDisk() {
 	for n.ctx.Err() == nil {
 		n.rest(time.Second)
 		if was := slow; n.logs.WriteTime() > slowWrite {
-			if slow = true; !was {
+			slow = true
+			if !was {
 				n.log.Warn("the log's disk does not respond", "for", n.logs.WriteTime().Round(time.Second))
 			}
 		} else {

@@ -47,7 +47,8 @@ func (s raftSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	left := 0
 	if to > slog.LevelDebug {
 		var due bool
-		if left, due = s.repeats.due(time.Now(), msg+subject(args)); !due {
+		left, due = s.repeats.due(time.Now(), msg+subject(args))
+		if !due {
 			return
 		}
 	}

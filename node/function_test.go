@@ -62,7 +62,8 @@ func startFunction(t *testing.T, c *windrow.Client, name string) queue.ID {
 func awaitSignalWait(t *testing.T, c *windrow.Client, name string) (task *wire.Task) {
 	t.Helper()
 	testnode.Poll(t, "the wait", func() error {
-		if task = got(c.Tasks.Get(t.Context(), name)); task.WaitsFor != "signal go" {
+		task = got(c.Tasks.Get(t.Context(), name))
+		if task.WaitsFor != "signal go" {
 			return fmt.Errorf("%s: %+v", task.State, task.Error)
 		}
 		return nil
@@ -87,7 +88,8 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	c := n.Client()
 	got(c.Secrets.Put(ctx, "token", wire.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
 	id := startFunction(t, c, "order")
-	if got(c.Tasks.Restart(ctx, "order")); awaitSignalWait(t, c, "order").Attempt != 4 {
+	got(c.Tasks.Restart(ctx, "order"))
+	if awaitSignalWait(t, c, "order").Attempt != 4 {
 		t.Error("it has not started again")
 	}
 	old := got(c.SecretsKeys.List(ctx)).Active

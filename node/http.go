@@ -216,7 +216,8 @@ func (n *Node) signInProvider(ctx context.Context) (*signin.Provider, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read --oidc-client-secret-file: %w", err)
 		}
-		if c.ClientSecret = strings.TrimSpace(string(secret)); c.ClientSecret == "" {
+		c.ClientSecret = strings.TrimSpace(string(secret))
+		if c.ClientSecret == "" {
 			return nil, fmt.Errorf("--oidc-client-secret-file %s is empty: write the client secret from the provider to it", name)
 		}
 	}

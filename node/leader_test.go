@@ -12,7 +12,8 @@ func TestInsist(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun, tries, told := time.Now(), 0, 0
 		retryUntilDone(t.Context(), func(context.Context) error {
-			if tries++; tries < 10 {
+			tries++
+			if tries < 10 {
 				return errors.New("not yet")
 			}
 			return nil

@@ -68,7 +68,8 @@ func (d eventDetails) ofRun(e *outbox.Event) (a webhook.EventDetails) {
 	if !ok {
 		return a
 	}
-	if a.Workflow, a.LogicalDate = v.Workflow, v.LogicalDate; v.Error == nil || e.To != queue.Failure {
+	a.Workflow, a.LogicalDate = v.Workflow, v.LogicalDate
+	if v.Error == nil || e.To != queue.Failure {
 		return a
 	}
 	a.Error = v.Error.Message
@@ -85,7 +86,8 @@ func (d eventDetails) ofTask(e *outbox.Event) (a webhook.EventDetails) {
 	if !ok {
 		return a
 	}
-	if a.Name = v.Shadow; e.Error != "" && v.Error != nil {
+	a.Name = v.Shadow
+	if e.Error != "" && v.Error != nil {
 		a.Error = v.Error.Message
 	}
 	if p := d.state.KnownArguments(v.ID); !v.Spec.IsNode() {

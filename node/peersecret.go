@@ -69,7 +69,8 @@ func (f *peerSecretFile) read() [][]byte {
 // if a secret is too short.
 func parsePeerSecrets(text []byte) (list [][]byte) {
 	for line := range bytes.Lines(text) {
-		switch line = bytes.TrimSpace(line); {
+		line = bytes.TrimSpace(line)
+		switch {
 		case len(line) >= peer.MinSecret:
 			list = append(list, line)
 		case len(line) > 0:

@@ -26,12 +26,14 @@ func TestCauseOf_ignoresNumbersAndIDs(t *testing.T) {
 func TestFailureFilter_selectsByTaskAndText(t *testing.T) {
 	x := FailedTask{Namespace: "default", Module: "crm", Task: "sync", Name: "crm.sync", Queue: "mail", At: 10, Type: "http", Message: "Timed out"}
 	for _, f := range []FailureFilter{{}, {Task: "crm"}, {Task: "crm.sync"}, {Text: "timed"}, {Text: "HTTP"}, {Since: 10, Until: 11}, {Cause: x.Cause()}} {
-		if f.Namespace = "default"; !f.Matches(&x) {
+		f.Namespace = "default"
+		if !f.Matches(&x) {
 			t.Errorf("%+v does not select the failure", f)
 		}
 	}
 	for _, f := range []FailureFilter{{Task: "crm.load"}, {Queue: "other"}, {Text: "deleted"}, {Since: 11}, {Until: 10}, {Cause: "c1f0"}, {Type: "timeout"}} {
-		if f.Namespace = "default"; f.Matches(&x) {
+		f.Namespace = "default"
+		if f.Matches(&x) {
 			t.Errorf("%+v selects the failure", f)
 		}
 	}

@@ -35,7 +35,8 @@ func take(t *testing.T, c *windrow.Client, want int, f windrow.EventFilter) (ids
 		if err != nil {
 			return ids, err
 		}
-		if ids = append(ids, e.ID+" "+e.Type); len(ids) == want {
+		ids = append(ids, e.ID+" "+e.Type)
+		if len(ids) == want {
 			break
 		}
 	}
@@ -76,7 +77,8 @@ func TestEventsRefused(t *testing.T) {
 	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
 	n := 0
 	for _, err := range c.Events(t.Context(), windrow.EventFilter{}) {
-		if n++; !windrow.HasCode(err, wire.CodeBadRequest) {
+		n++
+		if !windrow.HasCode(err, wire.CodeBadRequest) {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -115,7 +117,8 @@ func TestEventsInterrupted(t *testing.T) {
 			}
 			down.Store(false)
 		case err == nil:
-			if got = append(got, e.ID); e.ID == "8-1" {
+			got = append(got, e.ID)
+			if e.ID == "8-1" {
 				cancel()
 			}
 		case !errors.Is(err, context.Canceled):

@@ -71,7 +71,8 @@ func TestFollowRefused(t *testing.T) {
 	c := newClient(t, windrow.Config{Servers: []string{newScript(t, problem(404, wire.CodeNotFound)).URL}})
 	n := 0
 	for _, err := range c.Tasks.Follow(t.Context(), "id", windrow.LogOptions{}) {
-		if n++; !windrow.HasCode(err, wire.CodeNotFound) {
+		n++
+		if !windrow.HasCode(err, wire.CodeNotFound) {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -71,7 +71,8 @@ func (r *Run) evaluateCallback(rule Rule) Verdict {
 // coreEnded counts the end of a node that is not a callback of the whole run.
 // After the last one, these callbacks are evaluated.
 func (r *Run) coreEnded() {
-	if r.core--; r.core > 0 {
+	r.core--
+	if r.core > 0 {
 		return
 	}
 	for _, n := range r.g.finals {

@@ -423,7 +423,8 @@ func (r *Run) dequeue() {
 		h[i], h[c] = h[c], h[i]
 		i = c
 	}
-	if r.ready = h; len(h) == 0 {
+	r.ready = h
+	if len(h) == 0 {
 		r.ready = nil
 	}
 }

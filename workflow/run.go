@@ -361,7 +361,8 @@ func (r *Run) RestoreTask(place uint32, state queue.State, cause uint32) {
 		p.bad++
 		p.cause = sooner(p.cause, place)
 	}
-	if p.state = queue.Pending; state.Final() && r.g.nodes[n].kind == Task {
+	p.state = queue.Pending
+	if state.Final() && r.g.nodes[n].kind == Task {
 		p.state = state
 	}
 }

@@ -105,7 +105,8 @@ func (a *Audit) record(req *Request, err error) {
 		share.tenant = auth.AllNamespaces + req.Access.Name
 	}
 	dry, _ := req.Flag("dry_run") // the handler has refused an invalid value
-	if dry = dry && req.endpoint.takes("dry_run"); dry {
+	dry = dry && req.endpoint.takes("dry_run")
+	if dry {
 		e.Detail = dryRun
 	}
 	if refused || dry {

@@ -25,7 +25,8 @@ func (req *Request) endSpan(err error) {
 	status := req.HTTP.Response().StatusCode()
 	if err != nil {
 		p := ProblemOf(err)
-		if status = p.Status; status >= 500 {
+		status = p.Status
+		if status >= 500 {
 			req.span.Fail(p.Code)
 		} else {
 			req.span.Set(tracing.String(tracing.ErrorType, p.Code))

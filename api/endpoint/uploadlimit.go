@@ -68,7 +68,8 @@ func (p *UploadSlots) enter(tenant string) *tenantSlots {
 func (p *UploadSlots) leave(tenant string, own *tenantSlots) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if own.users--; own.users == 0 {
+	own.users--
+	if own.users == 0 {
 		delete(p.tenants, tenant)
 	}
 }

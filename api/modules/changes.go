@@ -80,7 +80,8 @@ func (c *comparison) compareTasks(old, now *wire.Module) (removed []string) {
 		t := &now.Tasks[i]
 		name := t.CallName(now.Name)
 		was := before[name]
-		if delete(before, name); was == nil {
+		delete(before, name)
+		if was == nil {
 			c.add(wire.ChangeAdded, "task", name)
 			continue
 		}
@@ -88,7 +89,8 @@ func (c *comparison) compareTasks(old, now *wire.Module) (removed []string) {
 		for i := range details {
 			details[i] = strings.Replace(details[i], "signature.properties.", "parameter ", 1)
 		}
-		if details = append(details, differences("options", declared(was.Defaults), declared(t.Defaults))...); !slices.Equal(was.Capabilities, t.Capabilities) {
+		details = append(details, differences("options", declared(was.Defaults), declared(t.Defaults))...)
+		if !slices.Equal(was.Capabilities, t.Capabilities) {
 			details = append(details, fmt.Sprintf("access: %v → %v", was.Capabilities, t.Capabilities))
 		}
 		if len(details) > 0 {

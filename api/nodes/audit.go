@@ -44,7 +44,8 @@ func (h *Handlers) listAudit(req *endpoint.Request) (err error) {
 		}
 		last = strconv.FormatUint(number, 10)
 		var e wire.AuditEntry
-		if bad = json.Unmarshal(text, &e); bad != nil {
+		bad = json.Unmarshal(text, &e)
+		if bad != nil {
 			return false
 		}
 		at := e.At.UnixNano()

@@ -43,7 +43,8 @@ func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
 	}
 	for _, instead := range SortedNames(tlsFiles) {
 		for _, name := range tlsFiles[instead] {
-			if text = ""; json.Unmarshal(extra[name], &text) == nil && text != "" && text != "system" && extra[instead] == nil {
+			text = ""
+			if json.Unmarshal(extra[name], &text) == nil && text != "" && text != "system" && extra[instead] == nil {
 				return endpoint.FieldError("extra."+name, "servers do not read files: put the PEM text into extra."+instead)
 			}
 		}

@@ -128,7 +128,8 @@ func isCertificates(raw json.RawMessage) bool {
 	rest, found := []byte(text), false
 	for {
 		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
+		block, rest = pem.Decode(rest)
+		if block == nil {
 			return found && len(strings.TrimSpace(string(rest))) == 0
 		}
 		if _, err := x509.ParseCertificate(block.Bytes); err != nil || block.Type != "CERTIFICATE" {

@@ -24,7 +24,8 @@ func (s *slots) take(tenant string) (release func(), ok bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.total--
-		if s.open[tenant]--; s.open[tenant] == 0 {
+		s.open[tenant]--
+		if s.open[tenant] == 0 {
 			delete(s.open, tenant)
 		}
 	}, true

@@ -46,7 +46,8 @@ func SubmitRun(req *endpoint.Request, run *submit.Run) (id queue.ID, replayed bo
 	}
 	earlier, err := Once(run.Earlier, func() error {
 		r, at, err := req.ProposeAll(run.Commands(req.Idempotency))
-		if index = at; r.Replayed && len(r.IDs) > 0 {
+		index = at
+		if r.Replayed && len(r.IDs) > 0 {
 			id, replayed = r.IDs[0], true
 		}
 		return err

@@ -97,7 +97,8 @@ func (h *Handlers) revokeUpcoming(req *endpoint.Request, f queue.Filter, ask *wi
 				out.Revoked += len(cmd.IDs) - len(r.Refused)
 			}
 		}
-		if next = rest; next.IsZero() {
+		next = rest
+		if next.IsZero() {
 			return out, nil
 		}
 	}

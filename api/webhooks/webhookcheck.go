@@ -166,7 +166,8 @@ func noEvent(e string) string {
 	switch family {
 	case "task":
 		s, ok := queue.ParseState(state)
-		if known = ok || state == queue.LateEvent.String() || state == queue.ApprovalEvent.String(); ok && s == queue.Started {
+		known = ok || state == queue.LateEvent.String() || state == queue.ApprovalEvent.String()
+		if ok && s == queue.Started {
 			return "not available for webhooks, because the start of an attempt is not committed: use task.received"
 		}
 	case "run":

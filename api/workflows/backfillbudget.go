@@ -55,7 +55,8 @@ func (h *Handlers) deleteOldest(req *endpoint.Request, b *calendar.Backfill) err
 			continue
 		}
 		finished = append(finished, id)
-		if count, bytes = count-1, bytes-len(all[i].Meta); fits() {
+		count, bytes = count-1, bytes-len(all[i].Meta)
+		if fits() {
 			return h.deleteBackfills(req, finished)
 		}
 	}

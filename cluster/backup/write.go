@@ -112,7 +112,8 @@ func (d *dataWriter) flush() error {
 		return nil
 	}
 	kind, content := byte(framePlain), d.piece
-	if d.packed = d.to.z.EncodeAll(d.piece, d.packed[:0]); len(d.packed) < len(d.piece) {
+	d.packed = d.to.z.EncodeAll(d.piece, d.packed[:0])
+	if len(d.packed) < len(d.piece) {
 		kind, content = framePacked, d.packed
 	}
 	err := writeFrame(d.to.w, kind, content)

@@ -24,7 +24,8 @@ func (c *Catalog) renamed(e *Entry, before *command.Document) {
 	if before != nil {
 		for _, task := range before.Attributes.FullNames {
 			k := fullName{e.Namespace, task}
-			if c.names[k] = slices.DeleteFunc(c.names[k], func(o *Entry) bool { return o == e }); len(c.names[k]) == 0 {
+			c.names[k] = slices.DeleteFunc(c.names[k], func(o *Entry) bool { return o == e })
+			if len(c.names[k]) == 0 {
 				delete(c.names, k)
 			}
 		}

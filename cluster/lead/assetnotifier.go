@@ -114,7 +114,8 @@ func (w *waitingSensors[K, V]) add(key K, task queue.ID, v V, alive func(queue.I
 	}
 	before := len(w.of[key])
 	w.of[key][task] = v
-	if w.size += len(w.of[key]) - before; w.size < w.prune {
+	w.size += len(w.of[key]) - before
+	if w.size < w.prune {
 		return
 	}
 	w.size = 0
@@ -124,7 +125,8 @@ func (w *waitingSensors[K, V]) add(key K, task queue.ID, v V, alive func(queue.I
 				delete(tasks, id)
 			}
 		}
-		if w.size += len(tasks); len(tasks) == 0 {
+		w.size += len(tasks)
+		if len(tasks) == 0 {
 			delete(w.of, k)
 		}
 	}
@@ -145,7 +147,8 @@ func (w *waitingSensors[K, V]) drop(key K, task queue.ID) {
 		return
 	}
 	w.size--
-	if delete(w.of[key], task); len(w.of[key]) == 0 {
+	delete(w.of[key], task)
+	if len(w.of[key]) == 0 {
 		delete(w.of, key)
 	}
 }

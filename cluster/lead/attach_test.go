@@ -153,7 +153,8 @@ func (h *hand) until(what string, ok func(v queue.WorkerView, open bool) bool) t
 	h.t.Helper()
 	start := time.Now()
 	for !ok(h.view()) {
-		if pass(time.Millisecond); time.Since(start) > time.Minute {
+		pass(time.Millisecond)
+		if time.Since(start) > time.Minute {
 			h.t.Fatalf("not %s after a minute", what)
 		}
 	}
@@ -368,7 +369,8 @@ func TestLostWorkerCostsADelivery(t *testing.T) {
 		h := attachHand(t, c, "w", 8)
 		begun, waiting := c.submit(1, nil), c.submit(2, nil)
 		a := h.take().Assignments[0]
-		if h.beatFor(time.Second, workerproto.Begun{ID: begun, Fence: a.Fence, At: 1}); a.ID != begun {
+		h.beatFor(time.Second, workerproto.Begun{ID: begun, Fence: a.Fence, At: 1})
+		if a.ID != begun {
 			t.Fatalf("%s came first", a.ID)
 		}
 		check := func(want uint32) {

@@ -171,7 +171,8 @@ func (w *witness) entry(a state.Applied) {
 	defer w.mu.Unlock()
 	for _, m := range a.Effects.Transitions {
 		if m.To.Final() {
-			if w.ends[m.ID]++; w.ends[m.ID] > 1 {
+			w.ends[m.ID]++
+			if w.ends[m.ID] > 1 {
 				w.faults = append(w.faults, fmt.Sprintf("task %s ended twice", m.ID))
 			}
 		}
@@ -194,7 +195,8 @@ func (w *witness) began(id queue.ID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.begun[id]++
-	if w.running[id]++; w.running[id] > 1 {
+	w.running[id]++
+	if w.running[id] > 1 {
 		w.faults = append(w.faults, fmt.Sprintf("task %s runs in two sandboxes", id))
 	}
 	if w.early[id] && w.begun[id] > 1 {

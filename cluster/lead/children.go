@@ -75,7 +75,8 @@ func (t *term) addChildren(ctx context.Context, r *command.TaskResult) error {
 		}
 		if failed == nil {
 			size += run.Size() - traced
-			if count += runLength(&run); count > command.MaxSubmit || size > command.MaxCommand {
+			count += runLength(&run)
+			if count > command.MaxSubmit || size > command.MaxCommand {
 				failed = submit.TooLarge()
 			}
 		}

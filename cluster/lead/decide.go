@@ -191,7 +191,8 @@ func (d *decider) decide(ctx context.Context) {
 			d.drained.Wait()
 		}
 	}
-	if d.deciding--; len(d.todo) == 0 {
+	d.deciding--
+	if len(d.todo) == 0 {
 		d.todo = nil
 		d.wakeUp() // there may be new decisions
 	}

@@ -151,7 +151,8 @@ func (d *driver) advance(ctx context.Context, due int64) {
 			return
 		}
 	}
-	if d.pause = min(max(2*d.pause, firstPause), longPause); d.pause == longPause {
+	d.pause = min(max(2*d.pause, firstPause), longPause)
+	if d.pause == longPause {
 		d.log.Warn("failed to process a due timer", "due", due, "error", err)
 	}
 	sleep(ctx, d.pause)

@@ -118,7 +118,8 @@ func (d *decider) question(ctx context.Context, v *queue.View) (*decide.Input, e
 		}
 	}
 	q.Run.Workflow = cmp.Or(q.Run.Workflow, run.Workflow)
-	if q.Payload, err = queue.DecodePayload(n.Call.Payload); err != nil && len(n.Call.Payload) > 0 {
+	q.Payload, err = queue.DecodePayload(n.Call.Payload)
+	if err != nil && len(n.Call.Payload) > 0 {
 		return nil, err
 	}
 	if v.ResultPending {

@@ -100,7 +100,8 @@ func split(results []command.TaskResult) (first, rest []command.TaskResult) {
 		}
 		count += len(r.Outcome.State)
 		own := r.Size()
-		if size += own; i > 0 && (count > command.MaxSubmit || size > command.MaxCommand) {
+		size += own
+		if i > 0 && (count > command.MaxSubmit || size > command.MaxCommand) {
 			return results[:i], results[i:]
 		}
 		if own > maxResult {

@@ -34,7 +34,8 @@ func TestSplit_fitsTheLog(t *testing.T) {
 			t.Fatalf("%d results in %d bytes", len(part), n)
 		}
 		for i := range part {
-			if seen++; part[i].ID != (queue.ID{15: 1}).Plus(uint32(seen)) {
+			seen++
+			if part[i].ID != (queue.ID{15: 1}).Plus(uint32(seen)) {
 				t.Fatalf("result %d is that of %s", seen, part[i].ID)
 			}
 			if e := part[i].Outcome.Error; e != nil {

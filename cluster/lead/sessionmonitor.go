@@ -28,7 +28,8 @@ func (t *term) watch() {
 			t.learn(now)
 		}
 		next, some := t.checkSessions(now)
-		if planned = now.Add(time.Hour); some {
+		planned = now.Add(time.Hour)
+		if some {
 			planned = next
 		}
 		timer.Reset(planned.Sub(now))

@@ -61,7 +61,8 @@ func (s *sizer) sizeAll(ctx context.Context) bool {
 			all = false
 			continue
 		}
-		if known = append(known, b); len(known) == command.MaxBlobSizes {
+		known = append(known, b)
+		if len(known) == command.MaxBlobSizes {
 			all = s.propose(ctx, known) && all
 			known = known[:0]
 		}

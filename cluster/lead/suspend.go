@@ -106,7 +106,8 @@ func (d *decider) startWorkflows(v *queue.View, q *decide.Input, s *decide.Workf
 		if err != nil {
 			return nil, err
 		}
-		if size += len(text) - len(m.Trace); size > command.MaxCommand {
+		size += len(text) - len(m.Trace)
+		if size > command.MaxCommand {
 			return submit.TooManyParams(s.Workflow), nil
 		}
 		start := command.StartRun{Namespace: v.Spec.Namespace, Workflow: s.Workflow, Version: version, ID: submit.NewRunID(), Meta: text}

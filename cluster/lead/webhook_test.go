@@ -131,7 +131,8 @@ func (c *cluster) drained(name string) command.Outbox {
 	c.t.Helper()
 	var v command.Outbox
 	for end := time.Now().Add(30 * time.Hour); time.Now().Before(end); pass(time.Second) {
-		if v, _ = c.machine.Outbox("default", name); v.Pending == 0 {
+		v, _ = c.machine.Outbox("default", name)
+		if v.Pending == 0 {
 			return v
 		}
 	}

@@ -212,7 +212,8 @@ func TestRoles_commonNameCountsOnlyWithoutURIs(t *testing.T) {
 	ca := peertest.NewAuthority(t)
 	for _, withURI := range []bool{false, true} {
 		files := ca.IssueAs("127.0.0.1", func(c *x509.Certificate) {
-			if c.Subject.CommonName = "windrow://server"; !withURI {
+			c.Subject.CommonName = "windrow://server"
+			if !withURI {
 				c.URIs = nil
 			}
 		}, "windrow://worker")

@@ -67,7 +67,8 @@ func omitLargest(values []*json.RawMessage) {
 	slices.SortStableFunc(values, func(a, b *json.RawMessage) int { return len(*a) - len(*b) })
 	size := 0
 	for _, v := range values {
-		if size += len(*v); size > maxInCallback {
+		size += len(*v)
+		if size > maxInCallback {
 			*v = json.RawMessage("null")
 		}
 	}

@@ -56,9 +56,11 @@ func (r reader) failures(ctx context.Context, f queue.FailureFilter, take func(*
 			return true
 		}
 		more := true
-		if seen++; !f.Open || marks.Open() {
+		seen++
+		if !f.Open || marks.Open() {
 			var x queue.FailedTask
-			if x, bad = state.DecodeFailure(id, v); bad != nil {
+			x, bad = state.DecodeFailure(id, v)
+			if bad != nil {
 				return false
 			}
 			x.RetriedAs, x.Dismissed = marks.RetriedAs, marks.Dismissed
@@ -101,7 +103,8 @@ func (s *failureScan) matches(x *queue.FailedTask) bool {
 	}
 	if x.RemovedAt == 0 {
 		run := s.run(x.ID.Run(), 0)
-		if x.RetriedWithRun = run.replaces(x.ID); !run.exists || s.f.Open && x.RetriedWithRun {
+		x.RetriedWithRun = run.replaces(x.ID)
+		if !run.exists || s.f.Open && x.RetriedWithRun {
 			return false
 		}
 	}
@@ -122,7 +125,8 @@ func (s *failureScan) run(id queue.ID, depth int) failedRun {
 	v, ok, err := s.r.findRun(id)
 	out := failedRun{exists: ok && err == nil}
 	if out.exists && !v.Parent.IsZero() && depth < deepest {
-		if out = replacement(s.r, &v); s.run(v.Parent.Run(), depth+1).replaces(v.Parent) {
+		out = replacement(s.r, &v)
+		if s.run(v.Parent.Run(), depth+1).replaces(v.Parent) {
 			out.replaced, out.kept = true, nil
 		}
 	}
@@ -147,7 +151,8 @@ func replacement(r reader, v *workflow.View) failedRun {
 	}
 	now := g.Task(v.Parent.Run(), node)
 	note, runs, _ := r.decisionState(now) // without it, nothing is kept
-	if out.replaced = now != v.Parent; v.Kind != command.KindItems {
+	out.replaced = now != v.Parent
+	if v.Kind != command.KindItems {
 		out.replaced = !slices.Contains(runs, v.ID)
 	} else if len(runs) > 0 && r.opt.ItemTasks != nil {
 		out.by, out.kept = now, r.opt.ItemTasks(note, runs)

@@ -75,7 +75,8 @@ func (r reader) graph(run queue.ID) (state.RunGraph, error) {
 	}
 	var raw []byte
 	err := r.atOneIndex(func(r reader) (err error) {
-		if g, live = r.machine.RunGraph(run); !live {
+		g, live = r.machine.RunGraph(run)
+		if !live {
 			raw, err = r.get(keys.EndedRun(run))
 		}
 		return err
@@ -116,7 +117,8 @@ func (r reader) planGraph(plan queue.ID) (state.RunGraph, error) {
 	var bad error
 	err := r.store.Scan(keys.GraphPrefix(plan), nil, false, func(_, v []byte) bool {
 		var p command.GraphPart
-		if p, bad = codec.Decode[command.GraphPart](append([]byte(nil), v...)); bad != nil {
+		p, bad = codec.Decode[command.GraphPart](append([]byte(nil), v...))
+		if bad != nil {
 			return false
 		}
 		parts = append(parts, p)

@@ -33,7 +33,8 @@ func (r reader) stateEntry(stored []byte) (e command.StateEntry, ok bool, err er
 	if raw, err = r.get(keyvalue.LargeKey(stored)); err != nil {
 		return e, false, err
 	}
-	if e.Value, ok = keyvalue.LargeValue(raw, e.Version); !ok {
+	e.Value, ok = keyvalue.LargeValue(raw, e.Version)
+	if !ok {
 		return e, false, errors.New("the value of the state key is missing")
 	}
 	return e, true, nil
@@ -81,7 +82,8 @@ func (r *Replica) StateEntries(q *command.StateQuery) (list []command.StateEntry
 			if !ok || !strings.HasPrefix(e.Key, q.Prefix) {
 				return true
 			}
-			if more = len(list) == q.Limit; !more {
+			more = len(list) == q.Limit
+			if !more {
 				list = append(list, e)
 			}
 			return !more

@@ -145,7 +145,8 @@ func (t *concatReader) turn() error {
 	} else {
 		t.now = bytes.NewReader(v.json)
 	}
-	if t.remaining -= size; t.remaining < 0 {
+	t.remaining -= size
+	if t.remaining < 0 {
 		return tooLarge(t.limit)
 	}
 	return nil

@@ -46,7 +46,8 @@ func (r reader) tasks(ctx context.Context, f queue.Filter) (items []queue.View, 
 	var live []queue.View
 	var all bool
 	scans, done, err := r.openScans(func(r reader) error {
-		if live, all = r.machine.AllTasksIfFew(fewTasks); !all {
+		live, all = r.machine.AllTasksIfFew(fewTasks)
+		if !all {
 			live = r.machine.Unwritten()
 		}
 		return nil

@@ -50,7 +50,8 @@ func finalStates(r reader, run queue.ID) ([]queue.State, error) {
 	var bad error
 	err = tasks[0].Each(func(key, raw []byte) bool {
 		var t queue.View
-		if t, _, bad = state.DecodeTask(raw); bad != nil {
+		t, _, bad = state.DecodeTask(raw)
+		if bad != nil {
 			return false
 		}
 		if at := binary.BigEndian.Uint32(key[len(key)-4:]) - 1; at < uint32(len(states)) {

@@ -74,7 +74,8 @@ func (r *Replica) NodeResult(run queue.ID, node uint32) (result workflow.Result,
 			}
 			return err
 		})
-		if result = (workflow.Result{}); err == nil && (s == queue.Success || s == queue.Failure) {
+		result = (workflow.Result{})
+		if err == nil && (s == queue.Success || s == queue.Failure) {
 			result, err = asResult(r.valueOf(run, g, node))
 		}
 		return err
@@ -238,7 +239,8 @@ func (r reader) eachRun(namespace, name string, take func(*workflow.View) bool) 
 	var bad error
 	err = ended[0].Each(func(_, raw []byte) bool {
 		var v workflow.View
-		if v, bad = state.DecodeRun(raw); bad != nil {
+		v, bad = state.DecodeRun(raw)
+		if bad != nil {
 			return false
 		}
 		return !is(&v) || v.RemovedAt <= now || take(&v)

@@ -149,7 +149,8 @@ func (r *Replica) replay(g *generation, b state.Rebuild, last logEntry, out *sta
 		if at.data == nil {
 			continue
 		}
-		if *out, fault = r.reapply(b, at); fault != nil {
+		*out, fault = r.reapply(b, at)
+		if fault != nil {
 			return at, fault, nil
 		}
 	}

@@ -56,7 +56,8 @@ type continuation struct {
 
 func (r reader) continuation(id queue.ID) (c continuation, err error) {
 	var value []byte
-	switch c.Continuation = r.machine.Continuation(id); {
+	c.Continuation = r.machine.Continuation(id)
+	switch {
 	case c.Cancelled:
 		c.members = []byte(`"cancelled":true,`)
 	case c.SignalKey != nil:
@@ -81,7 +82,8 @@ func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record que
 	var raw []byte
 	err = r.read(func(r reader) (err error) {
 		_, _, ok, err = r.taskState(namespace, id)
-		if raw = nil; ok && (failed || r.machine.Continuation(id).Waited) {
+		raw = nil
+		if ok && (failed || r.machine.Continuation(id).Waited) {
 			raw, err = r.get(keys.ByID(kind, id))
 		}
 		return err
@@ -115,7 +117,8 @@ func (r assembler) resume(c *continuation, p *queue.Payload) (err error) {
 	if err != nil {
 		return err
 	}
-	if p.ResumeBlob = made.blob; made.blob == "" {
+	p.ResumeBlob = made.blob
+	if made.blob == "" {
 		p.Resume = made.json
 	}
 	return nil
@@ -152,7 +155,8 @@ func (r assembler) resumedRun(namespace string, id queue.ID, remaining int64) (x
 	if v.State != workflow.Success {
 		return x, 0, nil
 	}
-	if x.Result, err = r.resultOfRun(id, g); err == nil {
+	x.Result, err = r.resultOfRun(id, g)
+	if err == nil {
 		size, err = r.sizeOf(x.Result)
 	}
 	if isTooLarge(err) || err == nil && size > remaining {

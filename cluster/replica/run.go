@@ -190,7 +190,8 @@ func (r reader) nodeView(run *workflow.View, g state.RunGraph, ordinal uint32) (
 	if ok {
 		r.explain(&t)
 		out.Task = t
-		if out.Result = result; result == nil && t.State == queue.Success && t.ResultBlob == "" {
+		out.Result = result
+		if result == nil && t.State == queue.Success && t.ResultBlob == "" {
 			out.Result, err = r.longResult(id)
 		}
 		if err == nil && out.Result == nil && t.State == queue.Success && g.Clears[node] > 0 {
@@ -247,7 +248,8 @@ func (r *Replica) RunDetail(namespace string, id queue.ID, maxTasks int) (d work
 		var g state.RunGraph
 		err := r.atOneIndex(func(r reader) (err error) {
 			d = workflow.RunDetail{}
-			if d.View, g, ok, err = r.runWithResult(namespace, id); ok && int(d.Tasks) <= maxTasks {
+			d.View, g, ok, err = r.runWithResult(namespace, id)
+			if ok && int(d.Tasks) <= maxTasks {
 				d.Nodes, _, err = r.runTasks(namespace, id, 0, maxTasks)
 			}
 			return err

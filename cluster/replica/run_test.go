@@ -86,7 +86,8 @@ func TestPagesOfRuns(t *testing.T) {
 			for i := range items {
 				got = append(got, items[i].ID)
 			}
-			if f.Before = next; next.IsZero() {
+			f.Before = next
+			if next.IsZero() {
 				break
 			}
 		}

@@ -118,7 +118,8 @@ func (r reader) endedDates(namespace, name string, read func(map[int64]queue.ID)
 			return err
 		}
 		d.of[of] = dates
-		if d.order = append(d.order, of); len(d.order) > keptDates {
+		d.order = append(d.order, of)
+		if len(d.order) > keptDates {
 			delete(d.of, d.order[0])
 			d.order = slices.Delete(d.order, 0, 1)
 		}
@@ -140,7 +141,8 @@ func (r reader) readDates(of workflowName) (map[int64]queue.ID, error) {
 	var bad error
 	err := r.store.Scan(prefix[:len(prefix)-16], nil, true, func(_, raw []byte) bool {
 		var v workflow.View
-		if v, bad = state.DecodeRun(raw); bad != nil {
+		v, bad = state.DecodeRun(raw)
+		if bad != nil {
 			return false
 		}
 		if v.Namespace == of.namespace && v.Workflow == of.name {

@@ -160,7 +160,8 @@ func (s *sieve) scan(ctx context.Context, kind byte, records *store.Scanner, to 
 		if run {
 			batch.ids = append(batch.ids, id.Run())
 		}
-		if seen++; seen%searchBatch != 0 {
+		seen++
+		if seen%searchBatch != 0 {
 			return true
 		}
 		batch.floor = id

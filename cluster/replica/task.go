@@ -46,7 +46,8 @@ func (r *Replica) Task(namespace string, id queue.ID) (d queue.Detail, ok bool, 
 
 // task leaves out the payload of a run's task, which must be assembled.
 func (r reader) task(namespace string, id queue.ID) (d queue.Detail, ok bool, err error) {
-	if d.View, d.Result, ok, err = r.taskState(namespace, id); !ok {
+	d.View, d.Result, ok, err = r.taskState(namespace, id)
+	if !ok {
 		return d, false, err
 	}
 	r.explain(&d.View)
@@ -59,7 +60,8 @@ func (r reader) task(namespace string, id queue.ID) (d queue.Detail, ok bool, er
 		return d, false, err
 	}
 	if d.Result == nil && (d.State == queue.Success || d.State == queue.Failure) && !d.Dead {
-		if d.Result, err = r.longResult(id); errors.Is(err, errDeleted) {
+		d.Result, err = r.longResult(id)
+		if errors.Is(err, errDeleted) {
 			return queue.Detail{}, false, nil
 		}
 	}
@@ -124,7 +126,8 @@ func (r reader) attempts(id queue.ID) ([]queue.Attempt, error) {
 	var bad error
 	err := r.store.Scan(keys.Attempt(id, 0), nil, false, func(_, v []byte) bool {
 		var a queue.Attempt
-		if a, bad = codec.Decode[queue.Attempt](append([]byte(nil), v...)); bad != nil {
+		a, bad = codec.Decode[queue.Attempt](append([]byte(nil), v...))
+		if bad != nil {
 			return false
 		}
 		out = append(out, a)
@@ -182,7 +185,8 @@ func (r reader) upcomingTask(id queue.ID) (queue.View, bool, error) {
 func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, present bool, err error) {
 	err = r.read(func(r reader) (err error) {
 		var keeps bool
-		if keeps, present = r.machine.HasTaskCheckpoint(id, fence); !keeps {
+		keeps, present = r.machine.HasTaskCheckpoint(id, fence)
+		if !keeps {
 			value = nil
 			return nil
 		}

@@ -42,7 +42,8 @@ func (r reader) upstream(id queue.ID) (map[string][]string, error) {
 	up, size := map[string][]string{}, 0
 	for n, name := range names {
 		for _, u := range g.Ups(uint32(n)) {
-			if size += len(names[u]); size > maxUpstream {
+			size += len(names[u])
+			if size > maxUpstream {
 				return nil, nil
 			}
 			up[name] = append(up[name], names[u])

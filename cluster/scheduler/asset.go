@@ -121,7 +121,8 @@ func (t *assetTrigger) read(since int64, runs Runs) ([]runAssetEvent, error) {
 	all = all[max(0, len(all)-maxRunEvents):]
 	remaining := maxRunExtra
 	for i := len(all) - 1; i >= 0; i-- {
-		if remaining -= len(all[i].Extra); remaining < 0 {
+		remaining -= len(all[i].Extra)
+		if remaining < 0 {
 			all[i].Extra = nil // users can read it from the asset
 		}
 	}

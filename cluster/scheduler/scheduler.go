@@ -204,7 +204,8 @@ func (s *Scheduler) propose(ctx context.Context, cmds []command.Command) {
 		return
 	}
 	const first, longest = 10 * time.Millisecond, time.Second
-	if s.pause = min(max(2*s.pause, first), longest); s.pause == longest && !errors.Is(err, submit.ErrLowDisk) { // the node logs that itself
+	s.pause = min(max(2*s.pause, first), longest)
+	if s.pause == longest && !errors.Is(err, submit.ErrLowDisk) { // the node logs that itself
 		s.log.Warn("failed to start the runs of schedules, retrying", "error", err)
 	}
 	select {

@@ -110,7 +110,8 @@ func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err 
 	fill := func(text string) string {
 		filled, ferr := command.FillSecrets(text, func(secret string) (string, error) {
 			value, err := s.value(r, t.Namespace, secret)
-			if size += len(value); size > command.MaxFilled {
+			size += len(value)
+			if size > command.MaxFilled {
 				return "", fmt.Errorf("connection %s: %w", t.Name, command.ErrTooMuchFilled)
 			}
 			t.Hide = append(t.Hide, value)
@@ -150,7 +151,8 @@ func (s *Store) fill(r *reader, t *Target, own *command.ConnectionSecrets) (err 
 		}
 		t.Extra[name] = value
 	}
-	if t.Hide = slices.Compact(slices.Sorted(slices.Values(t.Hide))); err == nil && len(t.Hide) > maxCredentials {
+	t.Hide = slices.Compact(slices.Sorted(slices.Values(t.Hide)))
+	if err == nil && len(t.Hide) > maxCredentials {
 		return fmt.Errorf("connection %s has too many credentials: the limit is %d", t.Name, maxCredentials)
 	}
 	return err

@@ -127,7 +127,8 @@ func (x *expansion) expand(text string) (string, error) {
 			return "", fmt.Errorf("${%.100s lacks its closing brace", reference)
 		}
 		value, err := x.lookUp(reference)
-		switch x.size += len(value); {
+		x.size += len(value)
+		switch {
 		case err != nil:
 			return "", err
 		case strings.ContainsRune(value, 0):

@@ -84,7 +84,8 @@ func (ad *admission) resolve(calls *command.Calls) ([]*command.Document, *comman
 		if refused != nil {
 			return nil, refused
 		}
-		if docs[i] = doc; doc == nil {
+		docs[i] = doc
+		if doc == nil {
 			return nil, ad.refuseBuiltin(s)
 		}
 		useVersion(s, doc)

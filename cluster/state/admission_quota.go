@@ -59,7 +59,8 @@ func (ad *admission) measureRun(r *run) *command.Result {
 	}
 	was := quotaShare{r.tasks, r.bytes}
 	refused := ad.admitMeta(r.namespace, queue.CountedMeta(r.meta)-r.countedMeta)
-	if ad.remeasureRun(r, int64(r.plan.build.Tasks()), r.ownBytes(), queue.CountedMeta(r.meta)); refused != nil {
+	ad.remeasureRun(r, int64(r.plan.build.Tasks()), r.ownBytes(), queue.CountedMeta(r.meta))
+	if refused != nil {
 		return refused
 	}
 	more := quotaShare{r.tasks, r.bytes}.minus(was)

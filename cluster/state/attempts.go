@@ -331,7 +331,8 @@ func (as *attempts) saveReplayLog(c *command.SaveRecord) command.Result {
 	if refused := as.admission.admitReplayLog(t.spec.Namespace, &f.record, &c.Record); refused != nil {
 		return *refused
 	}
-	if f.record.replace(as.ledger, t, keys.KindRecord, &c.Record); f.wait != nil {
+	f.record.replace(as.ledger, t, keys.KindRecord, &c.Record)
+	if f.wait != nil {
 		f.wait.fixed = true
 	}
 	return command.Result{}

@@ -97,7 +97,8 @@ func compareTasks(a, b *task) int { return cmp.Compare(a.Seq, b.Seq) }
 
 func (tt *taskTable) removeQuotaWaiter(t *task) {
 	line := slices.DeleteFunc(tt.waitingForQuota[t.spec.Namespace], func(o *task) bool { return o == t })
-	if tt.waitingForQuota[t.spec.Namespace] = line; len(line) == 0 {
+	tt.waitingForQuota[t.spec.Namespace] = line
+	if len(line) == 0 {
 		delete(tt.waitingForQuota, t.spec.Namespace)
 	}
 }

@@ -161,7 +161,8 @@ func TestRevokeOfADeferredTask(t *testing.T) {
 	if v := r.state(1); v.State != queue.Revoked {
 		t.Fatalf("%+v", v)
 	}
-	if x = r.complete(s, child, failed(queue.ErrRevoked)); len(x.Effects.Assigned) != 0 {
+	x = r.complete(s, child, failed(queue.ErrRevoked))
+	if len(x.Effects.Assigned) != 0 {
 		t.Errorf("a task of a cancelled run began: %+v", x.Effects.Assigned)
 	}
 	r.drain()
@@ -173,7 +174,8 @@ func TestRevokeOfADeferredTask(t *testing.T) {
 		t.Error("the resume point is kept")
 	}
 	r.now += 61e9
-	if x = r.entry(&command.Continue{}); len(x.Effects.Assigned) != 0 {
+	x = r.entry(&command.Continue{})
+	if len(x.Effects.Assigned) != 0 {
 		t.Errorf("it went on: %+v", x.Effects.Assigned)
 	}
 }

@@ -102,7 +102,8 @@ func TestDeletedNames_areTheSameAfterARestart(t *testing.T) {
 		r.now += nameKept / 3
 		r.do(c)
 		before := slices.Clone(r.m.documents.deletedNames)
-		if r.reload(); !slices.Equal(before, r.m.documents.deletedNames) {
+		r.reload()
+		if !slices.Equal(before, r.m.documents.deletedNames) {
 			t.Errorf("after command %d: %v, but %v after a restart", i, before, r.m.documents.deletedNames)
 		}
 	}

@@ -96,7 +96,8 @@ func (dc *documents) admitDocument(c *command.PutDocument, newest *command.Docum
 		if name, owner := dc.catalog.TakenName(c); owner != "" {
 			return command.Refuse(command.CodeNameTaken, "task_name_taken", name, owner)
 		}
-		if refused = dc.quotas.Admit(c.Namespace, command.QuotaModules, int64(dc.catalog.Size(c.Kind, c.Namespace).Documents), 1); refused == nil {
+		refused = dc.quotas.Admit(c.Namespace, command.QuotaModules, int64(dc.catalog.Size(c.Kind, c.Namespace).Documents), 1)
+		if refused == nil {
 			refused = cmp.Or(dc.admission.admitBlob(c.Namespace),
 				dc.quotas.AdmitDefinition(c.Namespace, definitionBytes(dc.catalog, dc.quotas, c.Namespace), int64(len(c.Body))))
 		}
@@ -210,7 +211,8 @@ func (dc *documents) deleteDocument(c *command.DeleteDocument) command.Result {
 	dc.saveLastVersion(e)
 	if c.Kind == command.KindWorkflow {
 		l := dc.runTable.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
-		if dc.workflows.updateRunQueue(l); e.Newest() == nil {
+		dc.workflows.updateRunQueue(l)
+		if e.Newest() == nil {
 			dc.runTable.forgetPasts(l.runQueueName)
 			dc.deleteScheduleOf(c.Namespace, c.Name)
 		}

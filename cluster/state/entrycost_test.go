@@ -101,7 +101,8 @@ func TestWriteSomeChanges_boundsRuns(t *testing.T) {
 	r.drain()
 	for part, last := 0, false; !last; part++ {
 		puts = 0
-		if last = r.m.WriteSomeChanges(limit); puts > limit+10 || part > 2*runs/limit+1 {
+		last = r.m.WriteSomeChanges(limit)
+		if puts > limit+10 || part > 2*runs/limit+1 {
 			t.Fatalf("part %d has %d records", part, puts)
 		}
 	}

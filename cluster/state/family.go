@@ -64,7 +64,8 @@ func (rt *runTable) leaveFamily(r *run) {
 	if r.root.IsZero() || f == nil {
 		return
 	}
-	if f.runs--; f.runs == 0 {
+	f.runs--
+	if f.runs == 0 {
 		delete(rt.families, f.root)
 		rt.entry.Delete(keys.ByID(keys.KindFamily, f.root))
 	} else if r.ofFunction {

@@ -97,7 +97,8 @@ func TestVersionsOfAWorkflow(t *testing.T) {
 		t.Fatalf("%d versions from %d on, %d nodes", len(list), list[0].Version, r.m.runTable.planNodes)
 	}
 	r.reload()
-	if r.m.max.planNodes = r.m.runTable.planNodes; r.m.max.planNodes != keptVersions+1 {
+	r.m.max.planNodes = r.m.runTable.planNodes
+	if r.m.max.planNodes != keptVersions+1 {
 		t.Fatalf("%d nodes after a load", r.m.max.planNodes)
 	}
 	f := command.WorkflowOptions{Plan: runNo(250), TTL: 1}

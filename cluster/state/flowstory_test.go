@@ -36,7 +36,8 @@ func newFlowRig(t *testing.T, f command.WorkflowOptions, nodes ...command.GraphN
 func (r *flowRig) put(digest string, f command.WorkflowOptions, nodes ...command.GraphNode) {
 	r.t.Helper()
 	r.runs++
-	if f.Plan = runNo(100 + r.runs); f.TTL == 0 {
+	f.Plan = runNo(100 + r.runs)
+	if f.TTL == 0 {
 		f.TTL = 3600e9
 	}
 	r.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: "default", Name: "etl", Digest: digest, Body: []byte("{}"), Workflow: &f,

@@ -31,7 +31,8 @@ func (g *generator) waitCommand() command.Command {
 	a := g.held[0]
 	g.held, g.functions = g.held[1:], append(g.functions, a)
 	r := command.TaskResult{ID: a.ID, Fence: a.Fence, Outcome: queue.Outcome{OK: true, Record: g.record()}}
-	if g.deferral(a, &r); r.Outcome.Defer == nil {
+	g.deferral(a, &r)
+	if r.Outcome.Defer == nil {
 		r.Outcome.OK, r.Outcome.Error = false, &queue.Error{Type: g.pick("type", queue.ErrTrap, queue.ErrCancelled), Restart: g.flip("restart")}
 	} else if d := r.Outcome.Defer; g.flip("more") {
 		d.Any, d.Cancelled, d.Signals = g.flip("any"), g.flip("cancelled"), []string{"a"}
@@ -190,7 +191,8 @@ func TestFunction_receivesEachSignalOnce(t *testing.T) {
 		r.after(60e9) // also after expires
 		r.want(want)
 	}
-	if r.waits(forSignals); r.state(1).WaitsFor != "signal a, b" {
+	r.waits(forSignals)
+	if r.state(1).WaitsFor != "signal a, b" {
 		t.Fatalf("%+v", r.state(1))
 	}
 	for n := 1; n <= maxSignals; n++ {
@@ -200,7 +202,8 @@ func TestFunction_receivesEachSignalOnce(t *testing.T) {
 	}
 	r.signal("a", "3")
 	r.want("a=3")
-	if r.finish(r.id, done("1")); !r.stored(keys.ByID(keys.KindFailedRecord, r.id)) || !r.m.Referenced("failed") || r.m.Referenced("code") {
+	r.finish(r.id, done("1"))
+	if !r.stored(keys.ByID(keys.KindFailedRecord, r.id)) || !r.m.Referenced("failed") || r.m.Referenced("code") {
 		t.Errorf("only the failed record must stay: %q", r.m.Blobs())
 	}
 	r.wantNothingLeft()
@@ -212,11 +215,13 @@ func TestFunction_receivesSignalsFromBeforeItsTurn(t *testing.T) {
 		r.finish(r.id, done("1"))
 		r.entry(&command.Submit{Namespace: "default", Runs: []command.NewRun{childRun(9, 1, "mod")}},
 			&command.ControlRun{Namespace: "default", ID: childID(9), Action: command.ActionPause})
-		if r.id = childID(9).Plus(1); r.m.Alive(r.id) || r.signal("b", "1") != command.OK {
+		r.id = childID(9).Plus(1)
+		if r.m.Alive(r.id) || r.signal("b", "1") != command.OK {
 			t.Fatal("the task exists, or the signal was refused")
 		}
 		r.reload()
-		if r.do(&command.ControlRun{Namespace: "default", ID: childID(9), Action: action}); action == command.ActionResume {
+		r.do(&command.ControlRun{Namespace: "default", ID: childID(9), Action: action})
+		if action == command.ActionResume {
 			r.signal("a", "2")
 			r.waits(forSignals)
 			r.want("b=1")
@@ -237,7 +242,8 @@ func TestFunction_keepsItsAnswerAndTheResultsOfItsChildren(t *testing.T) {
 	r.loseWorker()
 	r.want("1 of 2")
 	for n := byte(1); n <= 3; n++ {
-		if r.after(1e15); !r.stored(keys.EndedRun(childID(n))) || r.stored(keys.EndedRun(childID(n-1))) || !r.m.Referenced("large") {
+		r.after(1e15)
+		if !r.stored(keys.EndedRun(childID(n))) || r.stored(keys.EndedRun(childID(n-1))) || !r.m.Referenced("large") {
 			t.Fatalf("exactly the children from %d on must be stored", n)
 		}
 		r.waits(queue.Deferral{Wait: []queue.ID{childID(min(n+1, 3))}, After: 60e9})
@@ -351,7 +357,8 @@ func TestFunction_countsTowardsTheQuota(t *testing.T) {
 		r := newFunctionRig(t)
 		r.limits("default", map[command.Quota]int64{command.QuotaBytes: 1000})
 		o.Record = &queue.OpaqueRecord{Data: make([]byte, 1000), Code: []string{"code"}}
-		if r.finish(r.id, o); r.state(1).Error.Type != want || r.m.Referenced("code") {
+		r.finish(r.id, o)
+		if r.state(1).Error.Type != want || r.m.Referenced("code") {
 			t.Errorf("%+v", r.state(1))
 		}
 	}
@@ -361,7 +368,8 @@ func TestFunction_leavesASmallQuotaToTasks(t *testing.T) {
 	for limit, kept := range map[int64]bool{20 << 20: false, 1 << 30: true} {
 		r := newFunctionRig(t)
 		r.limits("default", map[command.Quota]int64{command.QuotaBytes: limit})
-		if r.fails(queue.Error{Type: "E"}); r.m.Referenced("failed") != kept {
+		r.fails(queue.Error{Type: "E"})
+		if r.m.Referenced("failed") != kept {
 			t.Errorf("with %d bytes, the blobs are %q", limit, r.m.Blobs())
 		}
 	}
@@ -419,7 +427,8 @@ func TestFunction_sleepsInLittleMemory(t *testing.T) {
 		clear(r.sink)
 	}
 	each := (heap() - before) / n
-	if t.Log(each, "bytes for each function"); each > 1024 || len(r.m.taskTable.byID) != n {
+	t.Log(each, "bytes for each function")
+	if each > 1024 || len(r.m.taskTable.byID) != n {
 		t.Fail()
 	}
 }

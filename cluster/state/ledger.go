@@ -212,7 +212,8 @@ func (lg *ledger) once(c command.Command, namespace string, i *command.Idempoten
 	if done {
 		return r
 	}
-	if r = do(); r.Code == command.OK {
+	r = do()
+	if r.Code == command.OK {
 		lg.idem.Remember(namespace, i, nil)
 	}
 	return r
@@ -324,7 +325,8 @@ func (lg *ledger) countBlocked(t *task) {
 		return
 	}
 	by := int64(-1)
-	if t.extra.blocked = !t.extra.blocked; t.extra.blocked {
+	t.extra.blocked = !t.extra.blocked
+	if t.extra.blocked {
 		by = 1
 	}
 	lg.quotas.Add(t.spec.Namespace, quota.Amounts{Blocked: by})

@@ -164,7 +164,8 @@ func (j hookJob) place() uint64 { return j.hook.Place() }
 
 func (lg *ledger) setRunTimer(r *run) {
 	lg.clearRunTimer(r)
-	if r.workflow.timer = r.nextTimer(); r.workflow.timer != 0 && !lg.alarmIsolated(r.id) {
+	r.workflow.timer = r.nextTimer()
+	if r.workflow.timer != 0 && !lg.alarmIsolated(r.id) {
 		lg.timers.runs.Push(r)
 	}
 }

@@ -144,7 +144,8 @@ func (ld *loader) loadRunQueues() {
 		case !r.begun():
 			l := r.workflow.runQueue
 			l.queue = append(l.queue, r)
-			if l.waiting++; r.workflow.cancelPos == 0 { // it was cancelled
+			l.waiting++
+			if r.workflow.cancelPos == 0 { // it was cancelled
 				r.workflow.cancelPos = -1
 				l.cancelled.Push(r)
 			}

@@ -317,7 +317,8 @@ func (m *Machine) Due() (due int64, ok bool) {
 	if m.work.pending() && !rest || m.hasWork {
 		return 0, true
 	}
-	if due, ok = m.timers.next(); rest && (!ok || until < due) {
+	due, ok = m.timers.next()
+	if rest && (!ok || until < due) {
 		return until, true
 	}
 	return due, ok

@@ -134,7 +134,8 @@ func (m *Machine) Isolated() []IsolatedEntry {
 // assignments continue meanwhile.
 func (m *Machine) jobsPaused() (until int64, rest bool) {
 	for _, e := range slices.Backward(m.isolated) {
-		if until = entry.AddTime(e.At, stalledPause); until <= m.entry.Now {
+		until = entry.AddTime(e.At, stalledPause)
+		if until <= m.entry.Now {
 			break
 		}
 		if e.Jobs {

@@ -67,7 +67,8 @@ func (s memory) sweep(now int64) {
 			maps.DeleteFunc(s, func(k string, _ []byte) bool { return strings.HasPrefix(k, string(prefix)) })
 		}
 	}
-	if s[memoryExpiry] = rest; rest == nil {
+	s[memoryExpiry] = rest
+	if rest == nil {
 		delete(s, memoryExpiry)
 	}
 }

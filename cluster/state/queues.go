@@ -262,7 +262,8 @@ func (qs *queues) releaseSpec(s *spec) {
 	}
 	if s.refs == 0 {
 		l := s.claim.Module
-		if l.Refs--; l.Refs == 0 {
+		l.Refs--
+		if l.Refs == 0 {
 			qs.limits.Forget(l.Name)
 		}
 		delete(qs.taskTable.specs, s.key)
@@ -369,7 +370,8 @@ func (qs *queues) unclaim(l *limit.Limiter) {
 	if l == nil {
 		return
 	}
-	if l.Refs--; l.Refs == 0 {
+	l.Refs--
+	if l.Refs == 0 {
 		qs.limits.Forget(l.Name)
 		qs.dirty.dropLimiter(l)
 	}
@@ -410,7 +412,8 @@ func (qs *queues) unlisten(t *task) {
 	if r := qs.runTable.runOf(t); r != nil && r.workflow != nil && t.listens() {
 		name := t.extra.decision.signal
 		list := slices.DeleteFunc(r.workflow.listeners[name], func(o *task) bool { return o == t })
-		if r.workflow.listeners[name] = list; len(list) == 0 {
+		r.workflow.listeners[name] = list
+		if len(list) == 0 {
 			delete(r.workflow.listeners, name)
 		}
 	}

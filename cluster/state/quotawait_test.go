@@ -169,7 +169,8 @@ func TestQuotaWait_failsNodesThatWaitForEachOther(t *testing.T) {
 	r.start(1)
 	made, turns, waited, started := 0, 0, false, map[queue.ID]bool{}
 	for views := r.m.Deciding(); len(views) > 0 || len(r.m.runTable.byID) > 0; views = r.m.Deciding() {
-		if turns++; turns > 10_000 {
+		turns++
+		if turns > 10_000 {
 			t.Fatalf("%d runs hang", len(r.m.runTable.byID))
 		}
 		if len(views) == 0 {

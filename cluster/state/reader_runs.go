@@ -106,7 +106,8 @@ func (rd *runReader) NewestRuns(limit int, wanted func(*workflow.View) bool) []w
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(list, r.id, older)
-		if list = slices.Insert(list, at, r); len(list) > limit {
+		list = slices.Insert(list, at, r)
+		if len(list) > limit {
 			list = list[:limit]
 		}
 	}
@@ -201,7 +202,8 @@ func (rd *runReader) FindShort(namespace, text string, runs bool, limit int) (id
 	}
 	if runs {
 		list := slices.Values(rd.dirty.runs)
-		if all = len(rd.runTable.byID) <= shortVisits; all {
+		all = len(rd.runTable.byID) <= shortVisits
+		if all {
 			list = maps.Values(rd.runTable.byID) // order: sorted below
 		}
 		for r := range list {
@@ -209,7 +211,8 @@ func (rd *runReader) FindShort(namespace, text string, runs bool, limit int) (id
 		}
 	} else {
 		list := slices.Values(rd.dirty.tasks)
-		if all = len(rd.taskTable.byID) <= shortVisits; all {
+		all = len(rd.taskTable.byID) <= shortVisits
+		if all {
 			list = maps.Values(rd.taskTable.byID) // order: sorted below
 		}
 		for t := range list {
@@ -242,7 +245,8 @@ func (rd *runReader) UpcomingTasks(namespace string, next queue.ID, wanted func(
 	}
 	slices.SortFunc(runs, func(a, b *run) int { return a.id.Compare(b.id) })
 	for visits, i := 0, 0; i < len(runs); i++ {
-		if visits += runs[i].plan.size(); i > 0 && visits > aheadVisits {
+		visits += runs[i].plan.size()
+		if i > 0 && visits > aheadVisits {
 			return list, runs[i].id
 		}
 		list = runs[i].ahead(list, wanted)

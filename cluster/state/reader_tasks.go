@@ -35,7 +35,8 @@ func (rd *taskReader) Task(id queue.ID) (queue.View, bool) {
 		return queue.View{}, false
 	}
 	v := t.view()
-	if v.WaitsFor = rd.waitsFor(t); t.state == queue.Deferred && t.timerPos >= 0 {
+	v.WaitsFor = rd.waitsFor(t)
+	if t.state == queue.Deferred && t.timerPos >= 0 {
 		v.WaitsUntil = t.due
 	}
 	return v, true

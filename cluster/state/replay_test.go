@@ -78,7 +78,8 @@ func (g *generator) calls(namespace string, limit int) command.Calls {
 		s.ResultTTL = rapid.Int64Range(1e9, 20e9).Draw(g.t, "resultttl")
 		s.AckEarly = g.pick("ack", "late", "late", "early") == "early"
 		s.Retry = queue.Retry{Given: true, Max: 2, Backoff: 1e9, FactorMil: 2000, MaxBackoff: 60e9}
-		if s.Pool = g.pick("pool", "", "", "p"); s.Pool != "" {
+		s.Pool = g.pick("pool", "", "", "p")
+		if s.Pool != "" {
 			s.PoolSlots = uint32(rapid.IntRange(1, 2).Draw(g.t, "slots"))
 		}
 		if g.pick("rate", "no", "no", "yes") == "yes" {

@@ -17,7 +17,8 @@ func TestTasksSpawnOneAnotherSoDeep(t *testing.T) {
 	for n := byte(1); n <= maxDepth; n++ {
 		x := r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: a[0].ID, Fence: a[0].Fence,
 			Runs: []command.NewRun{childRun(n, 1, "mod")}, Outcome: done("1")}}})
-		if a = x.Effects.Assigned; len(a) != 1 || a[0].ID != childID(n).Plus(1) {
+		a = x.Effects.Assigned
+		if len(a) != 1 || a[0].ID != childID(n).Plus(1) {
 			t.Fatalf("%d deep: %+v", n, a)
 		}
 		r.reload()

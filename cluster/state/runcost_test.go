@@ -92,7 +92,8 @@ func TestSmallThingsAreCharged(t *testing.T) {
 		task, _ := r.m.Task(run.ID.Plus(1))
 		c := &command.Complete{Session: s, Results: []command.TaskResult{{ID: task.ID, Fence: task.Fence, Outcome: done("1")}}}
 		before := r.m.Runs()[0].Open
-		if r.do(c); int(before-r.m.Runs()[0].Open) > maxTransitions-atLeast+1 {
+		r.do(c)
+		if int(before-r.m.Runs()[0].Open) > maxTransitions-atLeast+1 {
 			t.Errorf("telling those behind was free: %d nodes ended in the same entry", before-r.m.Runs()[0].Open)
 		}
 	})
@@ -147,7 +148,8 @@ func TestManyBlobsOfARun(t *testing.T) {
 	r.drain()
 	for len(r.m.Blobs()) > 1 {
 		r.entry(&command.Continue{})
-		if entries++; entries > 1000 {
+		entries++
+		if entries > 1000 {
 			t.Fatalf("%d blobs stay", len(r.m.Blobs()))
 		}
 	}

@@ -394,7 +394,8 @@ func predecessor(list []*pastRunStates, at int) *pastRunStates {
 			own.past, own.searched = p, true
 		}
 	}
-	if own.searched = true; own.past != nil && own.past.forgotten {
+	own.searched = true
+	if own.past != nil && own.past.forgotten {
 		own.past = nil
 	}
 	return own.past
@@ -410,7 +411,8 @@ func (p *pastRunStates) clearedAfter(before *pastRunStates) bool {
 // follow makes p wait for the run before it: its tasks are checked again
 // whenever a node of that run ends.
 func (p *pastRunStates) follow(before *pastRunStates) {
-	if p.before = before; before == nil {
+	p.before = before
+	if before == nil {
 		return
 	}
 	if at, ok := slices.BinarySearchFunc(before.followers, p, (*pastRunStates).compare); !ok {

@@ -107,7 +107,8 @@ func (rs *runs) addPart(p *plan, part *command.GraphPart) error {
 	if p.kinds == 0 && len(part.Specs) > 0 {
 		p.namespace = part.Specs[0].Namespace
 	}
-	if p.kinds += uint32(len(part.Specs)); p.shared {
+	p.kinds += uint32(len(part.Specs))
+	if p.shared {
 		p.specs = append(p.specs, part.Specs...)
 		for i := range part.Specs {
 			p.use(command.DocumentVersion{Kind: command.KindModule, Name: part.Specs[i].Module, Version: part.Specs[i].Version})

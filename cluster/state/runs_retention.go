@@ -145,7 +145,8 @@ func (rt *runTable) addHeld(h *heldRun) {
 // release lets a held run expire.
 func (rt *runTable) release(h *heldRun) {
 	at := rt.placeOfHeld(h)
-	if rt.heldBy[h.holder] = slices.Delete(rt.heldBy[h.holder], at, at+1); len(rt.heldBy[h.holder]) == 0 {
+	rt.heldBy[h.holder] = slices.Delete(rt.heldBy[h.holder], at, at+1)
+	if len(rt.heldBy[h.holder]) == 0 {
 		delete(rt.heldBy, h.holder)
 	}
 	delete(rt.held, h.id)

@@ -71,10 +71,12 @@ func (rs *runs) endRevokedNode(r *run) bool {
 		return false
 	}
 	rs.entry.Spend()
-	if r.revoked[0].at++; r.revoked[0].at == r.revoked[0].end {
+	r.revoked[0].at++
+	if r.revoked[0].at == r.revoked[0].end {
 		r.revoked = r.revoked[1:]
 	}
-	if r.revokedDirty = len(r.revoked) > 0; !r.revokedDirty { // not at the checkpoint, because forgetRevoked must not depend on its time
+	r.revokedDirty = len(r.revoked) > 0
+	if !r.revokedDirty { // not at the checkpoint, because forgetRevoked must not depend on its time
 		rs.entry.Delete(keys.ByID(keys.KindRevoked, r.id))
 	}
 	rs.dirty.run(r)
@@ -152,7 +154,8 @@ func (r *run) ahead(list []queue.Range, wanted func(*queue.Spec) bool) []queue.R
 		made := uint32(0)
 		if r.progress != nil {
 			var state queue.State
-			if state, made, _ = r.progress.State(n); state.Final() {
+			state, made, _ = r.progress.State(n)
+			if state.Final() {
 				continue
 			}
 		}

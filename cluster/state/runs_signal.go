@@ -55,7 +55,8 @@ func (rs *runs) signal(c *command.SignalTask) command.Result {
 	f := t.ensureContinuation()
 	f.inbox = append(f.inbox, s)
 	s.store(rs.ledger, c)
-	if rs.dirty.task(t); awaited && f.chooseSignal() {
+	rs.dirty.task(t)
+	if awaited && f.chooseSignal() {
 		rs.tasks.resume(t)
 	}
 	return command.Result{}

@@ -174,7 +174,8 @@ func (rs *runs) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.E
 	if s.State == queue.UpstreamFailed || s.State == queue.Skipped && s.Cause != workflow.NoNode {
 		v.Cause = r.id.Plus(s.Cause + 1)
 	}
-	if v.Error = NotRun(s.State, v.Cause); s.State == queue.Revoked {
+	v.Error = NotRun(s.State, v.Cause)
+	if s.State == queue.Revoked {
 		v.Error = revoked()
 		if !of.IsNode() {
 			counts := rs.stats.Counts(&stats.Series{Name: history.Name{Namespace: r.namespace, Task: of.Name(), Queue: of.Queue}})
@@ -367,7 +368,8 @@ func (rs *runs) cancelRun(r *run) bool {
 	if r.progress.Cancelled() || r.due != 0 {
 		return false
 	}
-	if r.progress.Cancel(); r.workflow != nil {
+	r.progress.Cancel()
+	if r.workflow != nil {
 		rs.clearRunTimer(r)
 	}
 	rs.dirty.run(r)

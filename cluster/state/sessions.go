@@ -314,7 +314,8 @@ func (ss *sessions) stepStopping(s *stopping) bool {
 	list := ss.inOrder()
 	at, _ := slices.BinarySearchFunc(list, s.next, func(x *session, id queue.Fence) int { return x.id.Compare(id) })
 	for _, x := range list[at:] {
-		if s.next = x.id; ss.entry.Budget <= 0 {
+		s.next = x.id
+		if ss.entry.Budget <= 0 {
 			return false
 		}
 		ss.entry.Spend()
@@ -371,7 +372,8 @@ func (ss *sessions) assigned(t *task) Assigned {
 	}
 	a.Root, a.Parent = ss.originOf(t)
 	if r := ss.runWithSharedFiles(t); r != nil {
-		if a.Files = ss.blobs.Retained(r.id).Digests(); a.Files == nil {
+		a.Files = ss.blobs.Retained(r.id).Digests()
+		if a.Files == nil {
 			a.Files = []string{}
 		}
 	}
@@ -431,7 +433,8 @@ func (ss *sessions) runWithSharedFiles(t *task) *run {
 	r := ss.runTable.runOf(t)
 	isShell := func(t *task) bool { return t.spec.Module == queue.Builtin && t.spec.Task == "bash" }
 	for r != nil && r.workflow == nil && (r.kind == command.KindItems || isShell(t)) {
-		if t = ss.taskTable.byID[r.parent]; t == nil {
+		t = ss.taskTable.byID[r.parent]
+		if t == nil {
 			return nil
 		}
 		r = ss.runTable.runOf(t)

@@ -55,7 +55,8 @@ func TestSharedFiles_haveALimit(t *testing.T) {
 	for ; len(list) > 0; list = list[1:] {
 		list = append(list, r.complete(r.worker, list[0], queue.Outcome{OK: true, Files: "layer"}).Effects.Assigned...)
 	}
-	if r.want(1, workflow.Failed); len(r.m.SharedFiles(runNo(1))) != queue.MaxFileLayers {
+	r.want(1, workflow.Failed)
+	if len(r.m.SharedFiles(runNo(1))) != queue.MaxFileLayers {
 		t.Errorf("there are %d layers", len(r.m.SharedFiles(runNo(1))))
 	}
 }

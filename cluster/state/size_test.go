@@ -125,7 +125,8 @@ func (r *flowRig) putNames(nodes, name int) command.Result {
 		p := command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec("default", "mod", "main")}}
 		for i := from; i < min(from+1000, nodes); i++ {
 			n := step(fmt.Sprintf("%0*d", name, i))
-			if n.Call.Payload = nil; i == 0 {
+			n.Call.Payload = nil
+			if i == 0 {
 				n.Past = workflow.PastSame
 			}
 			p.Nodes = append(p.Nodes, n)

@@ -159,7 +159,8 @@ func (t *task) view() queue.View {
 		v.Resumes = x.resumes
 		if a := x.decision; a != nil {
 			v.Decisions, v.Signal = a.decisions, a.signal
-			if v.ResultPending = a.ran != nil; v.ResultPending {
+			v.ResultPending = a.ran != nil
+			if v.ResultPending {
 				v.ResultBlob = a.ran.Blob
 			}
 		}

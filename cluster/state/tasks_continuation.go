@@ -66,7 +66,8 @@ func (s *storedReplayLog) uncount(lg *ledger, namespace string) {
 // replace stores another record of a task, or none if r is nil.
 func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.OpaqueRecord) {
 	old, key := *s, keys.ByID(kind, t.id)
-	if *s = (storedReplayLog{}); r != nil {
+	*s = (storedReplayLog{})
+	if r != nil {
 		value := r.Append(nil)
 		*s = storedReplayLog{uint32(len(value)), unique.Make(strings.Join(r.Blobs(), " "))}
 		lg.entry.Put(key, value)
@@ -272,7 +273,8 @@ func (ts *tasks) restart(c *command.RestartTask) command.Result {
 	t.spec = ts.queues.internSpec(&newest, doc)
 	ts.queues.holdSpec(t.spec)
 	ts.queues.releaseSpec(old)
-	if f.skipped = t.resumes(); t.state != queue.Pending { // a pending task keeps its turn or its time
+	f.skipped = t.resumes()
+	if t.state != queue.Pending { // a pending task keeps its turn or its time
 		ts.clearTimer(t)
 		t.setPending()
 		t.extra.deferral, t.ready, t.expires = nil, ts.entry.Now, 0

@@ -171,7 +171,8 @@ func (tt *taskTable) forgetAwait(t *task) {
 	}
 	for _, id := range t.extra.deferral.wait {
 		list := slices.DeleteFunc(tt.awaiting[id], func(o *task) bool { return o == t })
-		if tt.awaiting[id] = list; len(list) == 0 {
+		tt.awaiting[id] = list
+		if len(list) == 0 {
 			delete(tt.awaiting, id)
 		}
 	}

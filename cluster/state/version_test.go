@@ -16,7 +16,8 @@ func TestSetVersion_isStoredAndRefusedByOlderPrograms(t *testing.T) {
 			t.Errorf("SetVersion(%d) leads to version %d", to, got)
 		}
 	}
-	if r.reload(); r.m.Version() != Version+1 {
+	r.reload()
+	if r.m.Version() != Version+1 {
 		t.Errorf("version %d after a restart", r.m.Version())
 	}
 	if err := New(r.sink).Load(scanOf(r.sink)); err == nil || !strings.Contains(err.Error(), "upgrade it") {

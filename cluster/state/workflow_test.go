@@ -25,7 +25,8 @@ func (g *generator) flowPart(namespace string, before uint32, limit int) command
 		n := &p.Nodes[i]
 		n.Kind, n.Size, n.Whole = workflow.Task, 0, false
 		n.Decide = workflow.DecisionPoint(rapid.IntRange(0, 3).Draw(g.t, "ask"))
-		if n.Call.Spec = uint32(i); g.pick("builtin", "no", "no", "yes") == "yes" {
+		n.Call.Spec = uint32(i)
+		if g.pick("builtin", "no", "no", "yes") == "yes" {
 			n.Call, n.Decide = command.Call{Spec: uint32(len(p.Specs) - 1)}, workflow.DecideBeforeTask
 		}
 		n.Setup = g.pick("setup", "no", "yes") == "yes"
@@ -39,7 +40,8 @@ func (g *generator) flowPart(namespace string, before uint32, limit int) command
 			n.Starts = command.DocumentVersion{Kind: command.KindWorkflow, Name: g.pick("workflow", "x", "y"), Version: rapid.Uint32Range(0, 1).Draw(g.t, "version")}
 		}
 		n.Deadline = rapid.Int64Range(0, 3e9).Draw(g.t, "late")
-		if n.Name = fmt.Sprint(before + uint32(i)); g.pick("past", "no", "no", "yes") == "yes" {
+		n.Name = fmt.Sprint(before + uint32(i))
+		if g.pick("past", "no", "no", "yes") == "yes" {
 			n.Past = workflow.PastDependency(rapid.IntRange(1, 2).Draw(g.t, "how"))
 		}
 		switch g.pick("special", "no", "no", "no", "teardown", "final") {
@@ -174,7 +176,8 @@ func (g *generator) hold(v *queue.View) *command.Suspend {
 	if g.pick("lapse", "no", "yes") == "yes" {
 		h.OnTimeout = &queue.Outcome{Error: &queue.Error{Type: queue.ErrTimeout}}
 	}
-	if h.Open = g.pick("open", "no", "yes") == "yes"; h.Open {
+	h.Open = g.pick("open", "no", "yes") == "yes"
+	if h.Open {
 		h.Signal, h.Subject = g.pick("signal", "", "a", "b"), "Publish?"
 	}
 	switch g.pick("children", "no", "run", "items", "workflow", "room") {

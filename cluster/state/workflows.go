@@ -93,7 +93,8 @@ func (ws *workflows) enqueue(c *command.StartRun, parent runCode) (*run, *comman
 	p := ws.runTable.plans[doc.Workflow.Plan]
 	specs := parent.apply(p.specs)
 	code, refused := ws.chooseCode(c.Namespace, p, parent)
-	if refused = cmp.Or(refused, ws.admission.admitWorkflowRun(c.Namespace, p, specs, c.Meta)); refused != nil {
+	refused = cmp.Or(refused, ws.admission.admitWorkflowRun(c.Namespace, p, specs, c.Meta))
+	if refused != nil {
 		return nil, refused
 	}
 	l := ws.runTable.runQueueOf(runQueueName{c.Namespace, c.Workflow, c.Backfill})
@@ -187,7 +188,8 @@ func (r *run) workflowView(v *workflow.View) {
 		v.State = workflow.Queued
 		return
 	}
-	if v.Late = r.progress.MissedDeadline(); f.fault != "" {
+	v.Late = r.progress.MissedDeadline()
+	if f.fault != "" {
 		v.Error = faultOf(f.fault, f.doc)
 	}
 }

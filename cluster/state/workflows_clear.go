@@ -27,7 +27,8 @@ func (ws *workflows) clearNodes(c *command.ClearNodes) command.Result {
 	opened := r == nil && c.Ended != nil
 	if opened {
 		var refused *command.Result
-		if r, refused = ws.reopen(c); refused != nil {
+		r, refused = ws.reopen(c)
+		if refused != nil {
 			return *refused
 		}
 	}

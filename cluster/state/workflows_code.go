@@ -80,7 +80,8 @@ func (ws *workflows) chooseCode(namespace string, p *plan, parent runCode) (code
 			if seen[v] {
 				continue
 			}
-			if seen[v] = true; len(seen) > maxRunCode {
+			seen[v] = true
+			if len(seen) > maxRunCode {
 				return nil, command.Refuse(command.CodeTooLarge, "too_much_code", maxRunCode)
 			}
 			d := ws.catalog.Get(documentName(v.Kind, namespace, v.Name)).Version(cmp.Or(v.Version, parent.version(v.Kind, v.Name)))

@@ -258,7 +258,8 @@ func (ws *workflows) stepCancelRunQueue(l *runQueue) bool {
 	ws.dirty.runQueues[l] = true
 	at, _ := slices.BinarySearchFunc(l.running, l.cancelling.next, compareRunID)
 	for _, r := range l.running[at:] {
-		if l.cancelling.next = r.id; ws.entry.Budget <= 0 {
+		l.cancelling.next = r.id
+		if ws.entry.Budget <= 0 {
 			return false
 		}
 		ws.entry.Spend()

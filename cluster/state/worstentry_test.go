@@ -171,7 +171,8 @@ func clearAllNodes(l *load) {
 
 func skipAllNodes(l *load) {
 	l.workflow(func(i int, n *command.GraphNode, _ *queue.Spec) {
-		if n.Decide = workflow.DecideBeforeTask; i > 0 {
+		n.Decide = workflow.DecideBeforeTask
+		if i > 0 {
 			n.Decide, n.Ups = 0, []uint32{0}
 		}
 	})

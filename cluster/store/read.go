@@ -286,7 +286,8 @@ func (l *readerGate) enter() bool {
 func (l *readerGate) leave() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.readers--; l.readers == 0 && l.over {
+	l.readers--
+	if l.readers == 0 && l.over {
 		close(l.empty)
 	}
 }
@@ -318,7 +319,8 @@ func (v *views) take(version uint64) (release func()) {
 	return func() {
 		v.mu.Lock()
 		defer v.mu.Unlock()
-		if v.at[version]--; v.at[version] == 0 {
+		v.at[version]--
+		if v.at[version] == 0 {
 			delete(v.at, version)
 		}
 	}

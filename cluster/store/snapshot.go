@@ -84,7 +84,8 @@ func (s *Store) writePairs(ctx context.Context, sw *snapshotWriter, version uint
 	it := s.iterate(version, bounds{})
 	defer it.Close()
 	for n := 0; it.Valid(); it.Next() {
-		if n++; n%1024 == 0 && ctx.Err() != nil {
+		n++
+		if n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		item := it.Item()

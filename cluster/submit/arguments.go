@@ -61,7 +61,8 @@ func (b *submission) checkItems(ctx context.Context, t *canvas.Tree, task *wire.
 	}
 	left := maxItemsChecked
 	for i, item := range items {
-		if left -= len(item) + len(task.Args) + len(task.Kwargs); left < 0 {
+		left -= len(item) + len(task.Args) + len(task.Kwargs)
+		if left < 0 {
 			return nil
 		}
 		one := wire.Call{Task: task.Task, Args: task.Args, Kwargs: task.Kwargs}

@@ -119,7 +119,8 @@ func inheritLabels(c *wire.Canvas, labels []byte) error {
 		own = &c.Call.Labels
 	}
 	maps.Copy(all, *own)
-	if *own = all; len(all) > MaxLabels {
+	*own = all
+	if len(all) > MaxLabels {
 		return fieldError("labels", fmt.Sprintf("more than %d, including those of the parent task", MaxLabels))
 	}
 	return nil
@@ -158,7 +159,8 @@ func (s *Submitter) childParams(namespace, name string, version uint32, params [
 		if err != nil {
 			return nil, err
 		}
-		if size += len(all[i]); size > command.MaxCommand {
+		size += len(all[i])
+		if size > command.MaxCommand {
 			return nil, nil
 		}
 	}

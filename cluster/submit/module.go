@@ -202,7 +202,8 @@ func (m *Module) addSchedule(ctx context.Context, in scope, x *wire.ModuleWorkfl
 func (m *Module) bindCalls(definition any, version uint32) {
 	qualify := qualifier(m.Info.Name)
 	changeCalls(definition, func(call *wire.Call) {
-		if qualify(call); call.Version == 0 && strings.HasPrefix(call.Task, m.Info.Name+".") {
+		qualify(call)
+		if call.Version == 0 && strings.HasPrefix(call.Task, m.Info.Name+".") {
 			call.Version = int(version)
 		}
 	})

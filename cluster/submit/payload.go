@@ -95,7 +95,8 @@ func redactOf(c *wire.Call, d *taskDefaults) ([]byte, error) {
 // isBase64 reports whether a JSON string contains standard base64. Of its characters,
 // encoders escape only "/".
 func isBase64(text []byte) bool {
-	if text = text[1 : len(text)-1]; bytes.IndexByte(text, '\\') >= 0 {
+	text = text[1 : len(text)-1]
+	if bytes.IndexByte(text, '\\') >= 0 {
 		text = bytes.ReplaceAll(text, []byte(`\/`), []byte("/"))
 	}
 	_, err := io.Copy(io.Discard, base64.NewDecoder(base64.StdEncoding, bytes.NewReader(text)))

@@ -116,13 +116,15 @@ func ProposeAll(ctx context.Context, p Proposer, cmds []command.Command) ([]comm
 	for len(cmds) > 0 {
 		n, size := 0, 0
 		for n < min(len(cmds), command.MaxSubmit) {
-			if size += command.SizeOf(cmds[n]); n > 0 && size > queue.CommandSize {
+			size += command.SizeOf(cmds[n])
+			if n > 0 && size > queue.CommandSize {
 				break
 			}
 			n++
 		}
 		results, err := p.Propose(ctx, cmds[:n]...)
-		if all = append(all, results...); err != nil {
+		all = append(all, results...)
+		if err != nil {
 			return all, err
 		}
 		cmds = cmds[n:]

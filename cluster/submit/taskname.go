@@ -30,7 +30,8 @@ func (s *Submitter) findTask(ctx context.Context, in scope, name string, version
 	if err := s.cluster.CatchUp(ctx); err != nil {
 		return found, err
 	}
-	if found, known = s.lookUpTask(in, name, version); known {
+	found, known = s.lookUpTask(in, name, version)
+	if known {
 		return found, nil
 	}
 	if err := checkTaskName(name); err != nil {

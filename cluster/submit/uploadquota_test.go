@@ -56,10 +56,12 @@ func TestUploadLedger(t *testing.T) {
 func TestWorkerUploads_areLimitedWhileNothingUsesThem(t *testing.T) {
 	_, s := newTestCluster(t)
 	w := s.UploadQuota.OfWorker("w1", []string{"sales"})
-	if w.Add("sha256:1", 127<<30); w.Admit() != nil {
+	w.Add("sha256:1", 127<<30)
+	if w.Admit() != nil {
 		t.Error("refused below the quota")
 	}
-	if w.Add("sha256:2", 1<<30); w.Admit() == nil {
+	w.Add("sha256:2", 1<<30)
+	if w.Admit() == nil {
 		t.Error("accepted above the quota")
 	}
 	if err := errors.Join(s.UploadQuota.OfWorker("w2", []string{"sales"}).Admit(), s.UploadQuota.CheckUpload("w1")); err != nil {

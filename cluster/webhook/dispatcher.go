@@ -246,7 +246,8 @@ func (c *Dispatcher) take() (cmds []*command.RecordDeliveries) {
 		}
 		n := len(cmds[len(cmds)-1].Attempts)
 		c.count -= n
-		if remaining -= n; remaining == 0 {
+		remaining -= n
+		if remaining == 0 {
 			break
 		}
 	}

@@ -118,7 +118,8 @@ func (r *webhookLoop) begin(ctx context.Context) time.Duration {
 func (r *webhookLoop) catchUp(v *command.Outbox) (done map[uint64]bool, tries map[uint64]uint32) {
 	done, tries = map[uint64]bool{}, map[uint64]uint32{}
 	for _, s := range v.Slots {
-		if tries[s.Seq] = s.Tries; s.Done {
+		tries[s.Seq] = s.Tries
+		if s.Done {
 			done[s.Seq] = true
 		}
 	}
@@ -252,7 +253,8 @@ func (r *webhookLoop) filterByLabels(v *command.Outbox, hook *command.Webhook, v
 		if d := r.open[seq]; done[seq] || r.finished[seq] || d != nil && d.flying {
 			continue
 		}
-		if looked++; looked > filterBatch {
+		looked++
+		if looked > filterBatch {
 			return 0
 		}
 		wanted, err := r.wants(hook, seq)

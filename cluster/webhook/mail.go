@@ -97,14 +97,16 @@ func (m *MailSender) join(p *Delivery) (b *mailBatch, first bool) {
 	defer m.mu.Unlock()
 	name := hookName{p.Namespace, p.Name}
 	b = m.open[name]
-	if first = b == nil || b.deliveries[0].Webhook.URL != p.Webhook.URL || b.deliveries[0].Webhook.Connection != p.Webhook.Connection; first {
+	first = b == nil || b.deliveries[0].Webhook.URL != p.Webhook.URL || b.deliveries[0].Webhook.Connection != p.Webhook.Connection
+	if first {
 		b = &mailBatch{full: make(chan struct{}), sent: make(chan struct{})}
 		if m.open == nil {
 			m.open = map[hookName]*mailBatch{}
 		}
 		m.open[name] = b
 	}
-	if b.deliveries = append(b.deliveries, p); len(b.deliveries) >= int(p.Webhook.Concurrency) {
+	b.deliveries = append(b.deliveries, p)
+	if len(b.deliveries) >= int(p.Webhook.Concurrency) {
 		delete(m.open, name)
 		close(b.full)
 	}

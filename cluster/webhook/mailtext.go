@@ -56,7 +56,8 @@ func (m *MailSender) write(deliveries []*Delivery) (subject, text string) {
 		b.WriteString("\n")
 	}
 	if len(deliveries) > 1 {
-		if subject = countTypes(deliveries); len(workflows) == 1 && workflows[0] != "" {
+		subject = countTypes(deliveries)
+		if len(workflows) == 1 && workflows[0] != "" {
 			subject += " in workflow " + workflows[0]
 		}
 		b.WriteString("\n")
@@ -107,14 +108,16 @@ func countTypes(deliveries []*Delivery) string {
 	for _, p := range deliveries {
 		family, _, _ := strings.Cut(p.Event.Type(), ".")
 		k := kind{family, what(&p.Event)}
-		if count[k]++; count[k] == 1 {
+		count[k]++
+		if count[k] == 1 {
 			order = append(order, k)
 		}
 	}
 	slices.SortStableFunc(order, func(a, b kind) int { return count[b] - count[a] })
 	parts := make([]string, len(order))
 	for i, k := range order {
-		if parts[i] = fmt.Sprintf("%d %s %s", count[k], k.family, k.what); count[k] > 1 {
+		parts[i] = fmt.Sprintf("%d %s %s", count[k], k.family, k.what)
+		if count[k] > 1 {
 			parts[i] = fmt.Sprintf("%d %ss %s", count[k], k.family, k.what)
 		}
 	}

@@ -139,7 +139,8 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 		t.Errorf("after the repair: %+v, %v", run, err)
 	}
 	s.mu.Lock()
-	if slices.Sort(s.paid); !slices.Equal(s.paid, []string{"bad1", "bad2", "good3"}) {
+	slices.Sort(s.paid)
+	if !slices.Equal(s.paid, []string{"bad1", "bad2", "good3"}) {
 		t.Errorf("paid %v", s.paid)
 	}
 	s.mu.Unlock()

@@ -63,7 +63,8 @@ func TestLogin_storesTheTokenForItsServer(t *testing.T) {
 	t.Cleanup(other.Close)
 	invoke(t, "", "auth", "whoami", "--server", other.URL).Want(t, cli.ExitOK)
 	invoke(t, "", "auth", "logout").Want(t, cli.ExitOK)
-	if invoke(t, "", "auth", "whoami").Want(t, cli.ExitOK); sent != "" {
+	invoke(t, "", "auth", "whoami").Want(t, cli.ExitOK)
+	if sent != "" {
 		t.Errorf("after the logout, it still sends %q", sent)
 	}
 }

@@ -101,7 +101,8 @@ func TestPush_runsABuildScriptOnlyOnRequest(t *testing.T) {
 	if loader.HasFile(dir, "ran") {
 		t.Error("it ran without the flag")
 	}
-	if invoke(t, "", "push", dir, "--name", "m", "--run-build-script"); !loader.HasFile(dir, "ran") {
+	invoke(t, "", "push", dir, "--name", "m", "--run-build-script")
+	if !loader.HasFile(dir, "ran") {
 		t.Error("it did not run with the flag")
 	}
 }

@@ -188,7 +188,8 @@ func TestPush_revealsNoPackagesOfOtherNamespaces(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _ = resp.Body.Close(); resp.StatusCode != []int{404, 201, 200}[i] {
+			_ = resp.Body.Close()
+			if resp.StatusCode != []int{404, 201, 200}[i] {
 				t.Errorf("%s: request %d: got %s", name, i, resp.Status)
 			}
 		}

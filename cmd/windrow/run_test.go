@@ -95,7 +95,8 @@ func TestTaskRunInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	proxy := httptest.NewServer(&httputil.ReverseProxy{ErrorLog: slog.NewLogLogger(slog.DiscardHandler, 0), Rewrite: func(r *httputil.ProxyRequest) {
-		if r.SetURL(server); r.In.Method == http.MethodGet {
+		r.SetURL(server)
+		if r.In.Method == http.MethodGet {
 			cancel()
 		}
 	}})

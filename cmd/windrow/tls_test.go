@@ -101,7 +101,8 @@ func TestTLSRotate_neverSeparatesNodes(t *testing.T) {
 	}
 	authorities := func(n *node) {
 		text, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
-		if n.ca = x509.NewCertPool(); err != nil || !n.ca.AppendCertsFromPEM(text) {
+		n.ca = x509.NewCertPool()
+		if err != nil || !n.ca.AppendCertsFromPEM(text) {
 			t.Fatalf("%s: %v", text, err)
 		}
 	}

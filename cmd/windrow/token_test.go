@@ -48,7 +48,8 @@ func TestTokenRotate_tellsTheTokenIfTheResponseIsLost(t *testing.T) {
 	defer s.Close()
 	t.Setenv("WINDROW_SERVER", s.URL)
 	o := invoke(t, "", "auth", "token", "rotate", "--retry-for", "1ms").Want(t, cli.ExitUnreachable)
-	if o.Says(t, "it is wrt_"); strings.Contains(o.Stderr, "--idempotency-key") {
+	o.Says(t, "it is wrt_")
+	if strings.Contains(o.Stderr, "--idempotency-key") {
 		t.Errorf("names a flag that the command has not:\n%s", o.Stderr)
 	}
 	file := filepath.Join(t.TempDir(), "token")

@@ -143,7 +143,8 @@ func (l *Limiter) work(e *entry) {
 func (l *Limiter) forget(e *entry) {
 	l.work(e)
 	delete(l.conns, e.conn)
-	if e.of.open--; e.of.open == 0 {
+	e.of.open--
+	if e.of.open == 0 {
 		delete(l.clients, e.of.addr)
 	}
 }

@@ -150,7 +150,8 @@ func TestClient_checksRedirects(t *testing.T) {
 	target := strings.Replace(inner.URL, "127.0.0.1", "127.0.0.2", 1)
 	hops := 0
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if hops++; r.URL.Path == "/loop" {
+		hops++
+		if r.URL.Path == "/loop" {
 			http.Redirect(w, r, "/loop", http.StatusFound)
 			return
 		}

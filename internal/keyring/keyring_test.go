@@ -47,7 +47,8 @@ func TestOpen_acceptsOnlyUnchangedSecrets(t *testing.T) {
 		if changed[at] == '.' {
 			return
 		}
-		if changed[at]++; string(changed) != sealed {
+		changed[at]++
+		if string(changed) != sealed {
 			if got, err := k.Open(string(changed), names...); err == nil {
 				t.Fatalf("it opens though changed at %d: %q", at, got)
 			}

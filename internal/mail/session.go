@@ -142,7 +142,8 @@ func (l *line) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 func (l *line) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.closed = true; l.conn != nil {
+	l.closed = true
+	if l.conn != nil {
 		_ = l.conn.Close()
 	}
 }

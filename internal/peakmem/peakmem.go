@@ -16,7 +16,8 @@ import (
 func Check(t testing.TB, budget int64, work func()) {
 	t.Helper()
 	before := read(allocated)
-	if work(); read(allocated)-before <= budget {
+	work()
+	if read(allocated)-before <= budget {
 		return // it would fit even if nothing were collected
 	}
 	peak := measure(work)

@@ -69,7 +69,8 @@ func Read(from io.Reader, each func(c *Change, offset int64, content io.Reader) 
 func Check(layer io.Reader) error {
 	n := 0
 	return Read(layer, func(*Change, int64, io.Reader) error {
-		if n++; n > MaxChanges {
+		n++
+		if n > MaxChanges {
 			return fmt.Errorf("an attempt can change at most %d shared files: delete those that later steps do not need", MaxChanges)
 		}
 		return nil

@@ -109,7 +109,8 @@ func (b *scheduledBackups) writeIfDue(ctx context.Context) (name string, err err
 	if b.now().Sub(b.last) < b.every {
 		return "", nil
 	}
-	if b.last, err = b.newest(ctx); err != nil || b.now().Sub(b.last) < b.every {
+	b.last, err = b.newest(ctx)
+	if err != nil || b.now().Sub(b.last) < b.every {
 		return "", err
 	}
 	name = backup.ScheduledName(b.cluster, b.now())

@@ -158,7 +158,8 @@ func (w workflowCalls) Steps(ctx context.Context, task queue.ID, fence queue.Fen
 	const fields = 400 // an upper bound for a step without its result, in bytes
 	size := 0
 	for _, s := range all[min(int(q.After), len(all)):] {
-		if page.More = size > maxAnswer; page.More {
+		page.More = size > maxAnswer
+		if page.More {
 			break
 		}
 		if err := w.describe(namespace, &s, q.Results); err != nil {

@@ -165,7 +165,8 @@ func readStack(output []byte, secrets []string, p *queue.Payload) (*wire.Stack, 
 	masked := known.Masked(strings.Join(texts, "\n") + "\n") // all at once, because each call reads all secrets
 	next := func() (text string) {
 		n := len(texts[0])
-		if text, masked, texts = masked[:n], masked[n+1:], texts[1:]; n > maxText {
+		text, masked, texts = masked[:n], masked[n+1:], texts[1:]
+		if n > maxText {
 			text = text[:maxText] + "…"
 		}
 		return strings.ToValidUTF8(text, "")

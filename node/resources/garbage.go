@@ -39,7 +39,8 @@ func CollectGarbage(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if g.read(); g.due() {
+		g.read()
+		if g.due() {
 			runtime.GC()
 			g.read()
 		}

@@ -29,7 +29,8 @@ func Redacted(p *queue.Payload) *queue.Payload {
 		}
 	}
 	if err != nil || p.Blob != "" { // too large to search for single values
-		if shown.Blob = ""; p.Blob != "" && p.Args == nil || p.Input != nil {
+		shown.Blob = ""
+		if p.Blob != "" && p.Args == nil || p.Input != nil {
 			shown.Input = []byte(mask)
 			return &shown
 		}

@@ -16,7 +16,8 @@ func FuzzHide(f *testing.F) {
 			return
 		}
 		var got []byte
-		if peakmem.Check(t, 1<<20+100*int64(len(raw)+len(path)), func() { got = hide([]byte(raw), path, mask) }); !json.Valid(got) {
+		peakmem.Check(t, 1<<20+100*int64(len(raw)+len(path)), func() { got = hide([]byte(raw), path, mask) })
+		if !json.Valid(got) {
 			t.Fatalf("%s without %s became %s", raw, path, got)
 		}
 	})

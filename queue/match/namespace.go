@@ -50,7 +50,8 @@ func slotsForShortTasks(slots uint32) uint32 {
 
 // Set applies the settings of a namespace.
 func (x *Index) Set(namespace string, s Settings) {
-	if x.settings[namespace] = s; s == (Settings{}) {
+	x.settings[namespace] = s
+	if s == (Settings{}) {
 		delete(x.settings, namespace)
 	}
 	if ns := x.namespaces[namespace]; ns != nil {
@@ -159,7 +160,8 @@ func (x *Index) Return(s *Session, i *Item) {
 }
 
 func lower(counts map[*Namespace]uint32, ns *Namespace, by uint32) {
-	if counts[ns] -= by; counts[ns] == 0 {
+	counts[ns] -= by
+	if counts[ns] == 0 {
 		delete(counts, ns)
 	}
 }

@@ -140,7 +140,8 @@ func TestPool_largeTaskRuns(t *testing.T) {
 		b.push("s", "n", "q", "", second*1e9, small)
 		order := b.drain()
 		b.x.GiveBack(small)
-		if order = append(order, b.drain()...); slices.Contains(order, "large") {
+		order = append(order, b.drain()...)
+		if slices.Contains(order, "large") {
 			return
 		}
 	}

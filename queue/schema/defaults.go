@@ -66,7 +66,8 @@ func (f *filler) fillObject(s *jsonschema.Schema, v map[string]any, depth int) e
 			continue
 		}
 		f.left -= len(name) + len(`"":`)
-		if v[name] = f.clone(d); f.left < 0 {
+		v[name] = f.clone(d)
+		if f.left < 0 {
 			return ErrLargeDefaults
 		}
 	}

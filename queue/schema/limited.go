@@ -150,7 +150,8 @@ func (e *evaluation) Validate(ctx *jsonschema.ValidatorContext, v any) {
 // charge counts a step with its memory, and ends the check if it has reached a limit.
 func (l *limiter) charge(bytes int) {
 	l.held += bytes
-	if l.evaluations++; l.held > maxHeld || l.evaluations > maxEvaluations {
+	l.evaluations++
+	if l.held > maxHeld || l.evaluations > maxEvaluations {
 		panic(stopped{})
 	}
 }
@@ -229,7 +230,8 @@ func (s *Schema) explain(err error, field string, v any) error {
 		return err
 	}
 	if s.lenient {
-		if fault = allowing(fault); fault == nil {
+		fault = allowing(fault)
+		if fault == nil {
 			return nil
 		}
 	}

@@ -277,7 +277,8 @@ func allowing(e *jsonschema.ValidationError) *jsonschema.ValidationError {
 	left := *e
 	left.Causes = nil
 	for _, c := range e.Causes {
-		if c = allowing(c); c != nil {
+		c = allowing(c)
+		if c != nil {
 			left.Causes = append(left.Causes, c)
 		} else if anyIsEnough {
 			return nil

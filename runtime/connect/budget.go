@@ -48,7 +48,8 @@ func (b *Budget) Give(namespace string, n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.used -= n
-	if b.held[namespace] -= n; b.held[namespace] == 0 {
+	b.held[namespace] -= n
+	if b.held[namespace] == 0 {
 		delete(b.held, namespace)
 	}
 	if b.freed != nil {

@@ -260,7 +260,8 @@ func FuzzAnswers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var got []Message
 		var err error
-		if peakmem.Check(t, 4<<20+int64(len(b)), func() { got, err = DecodeMessages(b) }); err != nil {
+		peakmem.Check(t, 4<<20+int64(len(b)), func() { got, err = DecodeMessages(b) })
+		if err != nil {
 			return
 		}
 		size := 0
@@ -308,7 +309,8 @@ func FuzzReader(f *testing.F) {
 			if err != nil {
 				return
 			}
-			if total += len(p) + headLen + 1; total > len(b) {
+			total += len(p) + headLen + 1
+			if total > len(b) {
 				t.Fatalf("%d bytes of %d", total, len(b))
 			}
 		}

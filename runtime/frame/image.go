@@ -87,7 +87,8 @@ func DecodeImage(b []byte) (*Image, error) {
 		d.fail("image flags")
 	}
 	m := &Image{Base: flags&imageBase != 0, Initialized: flags&imageInitialized != 0}
-	if m.Size = d.int("image size"); m.Size > maxImage || m.Size%ImagePage != 0 {
+	m.Size = d.int("image size")
+	if m.Size > maxImage || m.Size%ImagePage != 0 {
 		d.fail("image size")
 	}
 	m.Clock = d.int("image clock")

@@ -209,7 +209,8 @@ func (c *compiler) buildImage(b *imageBuild) error {
 	}
 	index := imageIndex{Base: b.from[0].id, Libraries: b.libraries, Manifest: b.manifest}
 	err = c.withChild(b, func(p *proc) error {
-		if index.Image, err = p.load(b, out); err != nil || index.Base == "" || b.manifest != nil {
+		index.Image, err = p.load(b, out)
+		if err != nil || index.Base == "" || b.manifest != nil {
 			return err
 		}
 		index.Manifest, err = p.describe(&storedImage{file: out, info: index.Image})

@@ -46,7 +46,8 @@ func (b *memoryBlobs) Put(_ context.Context, value []byte) (string, error) {
 func (b *memoryBlobs) Get(_ context.Context, digest string) ([]byte, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.gets++; b.values[digest] == nil {
+	b.gets++
+	if b.values[digest] == nil {
 		return nil, os.ErrNotExist
 	}
 	return b.values[digest], nil
@@ -259,7 +260,8 @@ func TestCodeStore_putsOnceUntilBlobsCanBeCollected(t *testing.T) {
 					}
 				})
 			}
-			if all.Wait(); blobs.puts != 4*round || len(blobs.values) != 4 {
+			all.Wait()
+			if blobs.puts != 4*round || len(blobs.values) != 4 {
 				t.Errorf("round %d: %d puts of %d blobs", round, blobs.puts, len(blobs.values))
 			}
 			<-time.After(CodeAge/2 + 1)
@@ -285,7 +287,8 @@ func TestLanguage_newSDKKeepsTheMachineCode(t *testing.T) {
 	for _, release := range []func(*Config){withScripts, withRelease()} {
 		h := newHost(t, release, func(c *Config) { c.CacheDir = dir })
 		st, err := os.Stat(filepath.Join(dir, currentCode(t, h, program(t, "one")).dirs[0], frame.ModuleFile))
-		if files = append(files, st); err != nil {
+		files = append(files, st)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -166,7 +166,8 @@ func (c *compiler) ensure(ctx context.Context, m Module) (ready, error) {
 	if err == nil {
 		return r, nil
 	}
-	if r.close(); IsModuleFault(err) {
+	r.close()
+	if IsModuleFault(err) {
 		return ready{}, err
 	}
 	if full := c.h.cfg.CheckDisk(); full != nil { // this can kill a sandbox that writes an image
@@ -181,7 +182,8 @@ func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) 
 		return c.openSaved(ctx, m.saved, r)
 	}
 	if m.Kind == KindScript {
-		if r.language, r.image, err = c.script(ctx, m, r.lease); errors.Is(err, errStaleCode) { // it has been deleted
+		r.language, r.image, err = c.script(ctx, m, r.lease)
+		if errors.Is(err, errStaleCode) { // it has been deleted
 			r.language, r.image, err = c.script(ctx, m, r.lease)
 		}
 		if err == nil {

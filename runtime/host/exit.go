@@ -106,7 +106,8 @@ func (l *loop) requeueOrFail(m *module, c *child, back []*job, hit bool, reason 
 		l.startFailed(m, reason, c.damaged)
 	case !hit && (len(back) > 0 || c.hostile):
 		// No single job caused this, but it must not repeat forever.
-		if m.failures++; m.failures >= startTries {
+		m.failures++
+		if m.failures >= startTries {
 			m.failures = 0
 			l.failAll(m, errCrashed, reason)
 		}
@@ -121,7 +122,8 @@ func (l *loop) startFailed(m *module, reason string, damaged bool) {
 	if m.state != stateCompiled {
 		return // another child has failed before, and the module is being compiled
 	}
-	if m.failures++; m.failures >= startTries {
+	m.failures++
+	if m.failures >= startTries {
 		m.failures = 0
 		l.passOn(m, "failed to start the sandbox: "+reason)
 		l.forget(m)

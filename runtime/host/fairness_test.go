@@ -26,7 +26,8 @@ func TestScripts_takeTurns(t *testing.T) {
 		i := <-results
 		count[i]++
 		submit(all[i], i)
-		if least = count[0]; total > 200_000 {
+		least = count[0]
+		if total > 200_000 {
 			t.Fatalf("attempts by module: %v", count)
 		}
 		for _, n := range count {

@@ -107,7 +107,8 @@ func TestLibraries_hostileOnesHarmOnlyTheirModule(t *testing.T) {
 			}
 			for i := 0; err == nil && i < 2; i++ { // the second attempt finds what the first one has found
 				a := call(m, "call", `{}`)
-				if a.Timeout = time.Hour; c.failure == "timeout" {
+				a.Timeout = time.Hour
+				if c.failure == "timeout" {
 					a.Timeout = 100 * time.Millisecond
 				}
 				if o := run(t, h, a); o.OK != (c.failure == "") || !o.OK && o.Error.Type != c.failure {

@@ -52,7 +52,8 @@ func outcome(a *Attempt, r *frame.Result) queue.Outcome {
 	if len(result) < len(r.Output)/2 {
 		result = bytes.Clone(result) // a copy, because the rest of the slice is white space
 	}
-	if o.OK = true; o.Defer == nil {
+	o.OK = true
+	if o.Defer == nil {
 		o.Result = result
 	} else {
 		o.Record = recordOf(r)

@@ -149,7 +149,8 @@ func (c *compiler) createPackages(l *language, m *Module, s *splitter, key strin
 		return err
 	}
 	err = c.buildImage(b)
-	if c.refused.add(dir, err); err != nil {
+	c.refused.add(dir, err)
+	if err != nil {
 		return err
 	}
 	return errors.Join(os.RemoveAll(dir), os.Rename(b.dir, dir))

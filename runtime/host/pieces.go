@@ -165,7 +165,8 @@ func (c *recent[T]) get(ctx context.Context, key recordkey.Ring, name string, wo
 	c.results[id] = r
 	c.mu.Unlock()
 	defer close(r.done)
-	if r.value, r.err = work(); r.err != nil {
+	r.value, r.err = work()
+	if r.err != nil {
 		r.abandoned = ctx.Err() != nil
 		c.mu.Lock()
 		defer c.mu.Unlock()

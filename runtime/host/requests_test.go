@@ -54,7 +54,8 @@ func TestReadAsksRefuses(t *testing.T) {
 	if !o.OK || len(o.Children) != 1 || o.Children[0].ID.String() != made {
 		t.Errorf("an honest child: %+v, %+v", o, o.Error)
 	}
-	if o = outcome(&Attempt{Output: OutputJSON}, &frame.Result{Exit: frame.ExitOK, Output: []byte("{"), Requests: []byte(child(made, `{}`)), Started: madeAt}); o.OK || o.Children != nil {
+	o = outcome(&Attempt{Output: OutputJSON}, &frame.Result{Exit: frame.ExitOK, Output: []byte("{"), Requests: []byte(child(made, `{}`)), Started: madeAt})
+	if o.OK || o.Children != nil {
 		t.Errorf("a bad output: %+v", o)
 	}
 }
@@ -65,7 +66,8 @@ func FuzzAsks(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		o := queue.Outcome{Started: madeAt}
 		var err error
-		if peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { err = readRequests(b, false, o.Started, &o) }); err != nil {
+		peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { err = readRequests(b, false, o.Started, &o) })
+		if err != nil {
 			return
 		}
 		wait := o.Defer

@@ -90,7 +90,8 @@ func (c *compiler) fillRewritten(file, dir, kind string) error {
 	defer held.release()
 	for _, name := range c.compiledWasm()[digest] {
 		from := filepath.Join(c.h.cfg.CacheDir, name)
-		if held.keep(from); hasFile(from, frame.ModuleFile) {
+		held.keep(from)
+		if hasFile(from, frame.ModuleFile) {
 			return take(from)
 		}
 	}

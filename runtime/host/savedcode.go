@@ -92,7 +92,8 @@ func (c *compiler) keepWasm(name, digest string, held *lease) bool {
 func (c *compiler) savedWasm(ctx context.Context, s *savedCode, held *lease) (names []string, err error) {
 	compiled, total := c.compiledWasm(), int64(0)
 	for i, digest := range s.Wasm {
-		if total += s.Sizes[i]; s.Sizes[i] < 0 || s.Sizes[i] > maxImport || total > 2*maxImport {
+		total += s.Sizes[i]
+		if s.Sizes[i] < 0 || s.Sizes[i] > maxImport || total > 2*maxImport {
 			return nil, errSavedCode
 		}
 		places := slices.Concat(compiled[digest], []string{savedPrefix + digest + revision})

@@ -46,7 +46,8 @@ func TestSessions(t *testing.T) {
 			const count = 60
 			c := &fakeCluster{h: h, systems: s, faults: true}
 			c.finish(t, call(m, "transfers", fmt.Sprintf(`{"args":[%q,%d]}`, driver, count)))
-			if t.Log(c.current, "attempts"); c.children != count || c.added != count {
+			t.Log(c.current, "attempts")
+			if c.children != count || c.added != count {
 				t.Errorf("%d transfers have started %d children, and counted to %d", count, c.children, c.added)
 			}
 		})
@@ -78,7 +79,8 @@ func (c *fakeCluster) finish(t *testing.T, first *Attempt) {
 		if !o.OK && (!c.faults || !slices.Contains([]string{"exactly_once", "connection_lost", "ConnectionFailure", "OperationalError", "DatabaseError"}, o.Error.Type)) {
 			t.Fatalf("%+v\n%s", o.Error, o.Log)
 		}
-		if c.children += int64(len(o.Children)); len(o.State) > 0 {
+		c.children += int64(len(o.Children))
+		if len(o.State) > 0 {
 			c.added += o.State[0].Add
 		}
 		if o.OK && o.Defer == nil {
@@ -115,7 +117,8 @@ func (c *fakeCluster) prepare(a *Attempt) <-chan struct{} {
 			c.record = slices.Concat(record, data)
 		case op == abi.OpKept && number == c.current && rand.N(8) == 0:
 			c.current++
-			if close(lost); rand.N(2) == 0 {
+			close(lost)
+			if rand.N(2) == 0 {
 				c.h.Kill(id, queue.ErrWorkerLost)
 			}
 		}

@@ -102,7 +102,8 @@ func visitPlaces(t *testing.T, h *Host, language string) (wrong []string, missin
 		if strings.HasPrefix(place, "log: ") {
 			right, other, unsaved = other, right, nil
 		}
-		if missing = append(missing, unsaved...); right <= 0 || other != 0 {
+		missing = append(missing, unsaved...)
+		if right <= 0 || other != 0 {
 			wrong = append(wrong, place)
 		}
 	}

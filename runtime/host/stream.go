@@ -70,7 +70,8 @@ func (r *streamRequest) Accept(flags uint32) net.Conn {
 			_ = theirs.Close()
 		}
 	})
-	if _, s.first = r.split(); len(s.first) == 0 {
+	_, s.first = r.split()
+	if len(s.first) == 0 {
 		s.open()
 	} else {
 		time.AfterFunc(openWithin, s.open)

@@ -32,7 +32,8 @@ func (n *namespaceTurns) take(ctx context.Context, namespace string) (release fu
 	leave := func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		if t.users--; t.users == 0 {
+		t.users--
+		if t.users == 0 {
 			delete(n.turns, namespace)
 		}
 	}

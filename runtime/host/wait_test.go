@@ -48,7 +48,8 @@ func TestWait_failsWithAWrongRecord(t *testing.T) {
 	var records [5]record.Continuation // the last has a snapshot, and on a slow machine all do
 	for i := range records {
 		o := run(t, h, a)
-		if a = continued(a, &o, `{}`); records[i].Decode(a.Record) != nil {
+		a = continued(a, &o, `{}`)
+		if records[i].Decode(a.Record) != nil {
 			t.Fatalf("wait %d: %+v", i, o)
 		}
 	}

@@ -28,7 +28,8 @@ func takeSteps(t *testing.T, a *Attempt, place string, hosts ...*Host) bool {
 		a.Timeout += time.Minute
 		h, inspect := hosts[i/2%len(hosts)], *a
 		inspect.Inspect = true
-		if o = run(t, h, &inspect); !strings.Contains(string(o.Result), place) {
+		o = run(t, h, &inspect)
+		if !strings.Contains(string(o.Result), place) {
 			t.Fatalf("the stack at wait %d is %s %+v", i, o.Result, o.Error)
 		}
 		o = run(t, h, a)
@@ -70,7 +71,8 @@ func TestWait_inGo(t *testing.T) {
 		for i := range 8 {
 			run(t, h, continued(a, &first[i%2], `{}`))
 		}
-		if a.Args = []string{"new instance"}; !takeSteps(t, a, "main.go", h) {
+		a.Args = []string{"new instance"}
+		if !takeSteps(t, a, "main.go", h) {
 			t.Error("the sandbox has stopped taking images")
 		}
 	})
@@ -112,11 +114,13 @@ func TestWait_inJavaScript(t *testing.T) {
 	if o.Defer == nil || time.Duration(o.Defer.After).Round(time.Minute) != time.Minute {
 		t.Fatalf("the timer does not limit the wait: %+v %+v", o.Defer, o.Error)
 	}
-	if o = run(t, h, continued(a, &o, `{"signal":{"name":"a","value":5}}`)); string(o.Result) != "5" {
+	o = run(t, h, continued(a, &o, `{"signal":{"name":"a","value":5}}`))
+	if string(o.Result) != "5" {
 		t.Errorf("%s %+v", o.Result, o.Error)
 	}
 	a = call(m, "background", `{}`)
-	if o = run(t, h, continued(a, new(run(t, h, a)), `{"cancelled":true}`)); o.Defer == nil || time.Duration(o.Defer.After) < time.Minute {
+	o = run(t, h, continued(a, new(run(t, h, a)), `{"cancelled":true}`))
+	if o.Defer == nil || time.Duration(o.Defer.After) < time.Minute {
 		t.Errorf("no clean-up after a revoke: %+v", o.Error)
 	}
 }
@@ -132,7 +136,8 @@ func TestWait_inCWithOnlyTheLog(t *testing.T) {
 		t.Errorf("attempt %d: %q", a.Number, got)
 	}
 	a.Module = guest(t, "ping", KindReactor)
-	if o = run(t, hosts[0], a); o.OK || o.Error.Type != "diverged" {
+	o = run(t, hosts[0], a)
+	if o.OK || o.Error.Type != "diverged" {
 		t.Errorf("other code has continued the record: %+v", o.Error)
 	}
 }

@@ -64,7 +64,8 @@ func (l *Log) Extend(more []byte) (data []byte, err error) {
 	plain, _ := decompress(nil, more, 8*MaxLog) // without bytes, the reader fails
 	in := reader{rest: plain}
 	l.entries = append(l.entries, in.bytes()...)
-	if l.unread.rest = l.entries; in.failed || len(l.entries) > MaxLog {
+	l.unread.rest = l.entries
+	if in.failed || len(l.entries) > MaxLog {
 		return nil, ErrDamaged
 	}
 	return in.rest, nil

@@ -82,7 +82,8 @@ func TestLog_replaysOnlyTheSameCalls(t *testing.T) {
 		}
 	}
 	l.Reset(true)
-	if l.Bytes(Envelope, make([]byte, MaxLog)); l.Complete() || l.Len() > 0 {
+	l.Bytes(Envelope, make([]byte, MaxLog))
+	if l.Complete() || l.Len() > 0 {
 		t.Error("the log has grown beyond its limit")
 	}
 }

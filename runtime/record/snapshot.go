@@ -73,7 +73,8 @@ func (w *Writer) Size() int64 { return w.size + int64(len(w.plain)) }
 // Finish returns the snapshot, or nil if it has reached its limit.
 func (w *Writer) Finish() (snapshot []byte) {
 	w.flush()
-	if snapshot, w.chunks = w.chunks, nil; len(snapshot) >= w.limit {
+	snapshot, w.chunks = w.chunks, nil
+	if len(snapshot) >= w.limit {
 		return nil
 	}
 	return snapshot

@@ -58,7 +58,8 @@ func exportedAs(f api.FunctionDefinition, prefix string) bool {
 
 // leave makes the guest save its stack when windrow.call returns. It reports whether the runtime can try that.
 func (c *callStack) leave(mod api.Module) (ok bool) {
-	if c.state, ok = mod.ExportedGlobal(unwind.StateExport).(api.MutableGlobal); ok {
+	c.state, ok = mod.ExportedGlobal(unwind.StateExport).(api.MutableGlobal)
+	if ok {
 		c.state.Set(1)
 		c.window, _ = mod.Memory().Read(0, uint32(len(c.hidden))) // less than one page
 		copy(c.hidden[:], c.window)
@@ -118,7 +119,8 @@ func (c *callStack) resume(ctx context.Context, mod api.Module, frames []byte, r
 	defer func() { c.outer = nil }()
 	next := func() uint64 {
 		v, n := binary.Uvarint(c.outer)
-		if c.outer = c.outer[max(n, 0):]; n <= 0 {
+		c.outer = c.outer[max(n, 0):]
+		if n <= 0 {
 			err = record.ErrDamaged
 		}
 		return v

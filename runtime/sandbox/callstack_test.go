@@ -109,7 +109,8 @@ func newWaitingGuest(t *testing.T, source []byte) *waitingGuest {
 	g := &waitingGuest{t: t, rt: wazero.NewRuntime(t.Context()), stack: callStack{entries: &entries{}}}
 	t.Cleanup(func() { _ = g.rt.Close(context.Background()) })
 	_, err := g.rt.NewHostModuleBuilder(hostModule).NewFunctionBuilder().WithFunc(func(_ context.Context, mod api.Module, a, b, c uint32) uint64 {
-		if g.seen = append(g.seen, a, b, c); len(g.seen)%9 != 0 && g.stack.leave(mod) {
+		g.seen = append(g.seen, a, b, c)
+		if len(g.seen)%9 != 0 && g.stack.leave(mod) {
 			return 0
 		}
 		return g.answer()

@@ -42,11 +42,13 @@ func codeIn(b []byte) ([]byte, error) {
 	}
 	rest = rest[1+int(rest[0]):]
 	offsets := 8 * int(binary.LittleEndian.Uint32(rest))
-	if rest = rest[4:]; len(rest) < offsets+8 {
+	rest = rest[4:]
+	if len(rest) < offsets+8 {
 		return nil, errFormat
 	}
 	size := binary.LittleEndian.Uint64(rest[offsets:])
-	if rest = rest[offsets+8:]; uint64(len(rest)) < size {
+	rest = rest[offsets+8:]
+	if uint64(len(rest)) < size {
 		return nil, errFormat
 	}
 	return rest[:size], nil

@@ -78,7 +78,8 @@ func (m *commitMarkers) begin(from *record.Continuation) (err error) {
 			}
 		}
 	}
-	if m.to = log.Len(); state != nil {
+	m.to = log.Len()
+	if state != nil {
 		m.checksum, err = restoreHostState(r, state)
 	}
 	return err

@@ -97,7 +97,8 @@ func (c *continuation) run(mod api.Module) error {
 	return c.r.withSharedFiles(func() error {
 		err := c.enter()
 		for ; c.returns && errors.Is(err, errReturned(abi.Waiting)); err = c.r.enter(mod, resumeExport) {
-			if c.returns = false; !c.wait() {
+			c.returns = false
+			if !c.wait() {
 				break
 			}
 		}
@@ -359,7 +360,8 @@ func (c *continuation) finish(res *frame.Result) {
 		return
 	}
 	if c.log.Complete() {
-		if c.record.Log, c.record.HostState, c.record.CommitMarkers = c.log.Compressed(), nil, nil; waits {
+		c.record.Log, c.record.HostState, c.record.CommitMarkers = c.log.Compressed(), nil, nil
+		if waits {
 			c.record.HostState = hostStateAtWait(c.r)
 		}
 		if b := c.record.Append(nil); len(b) <= frame.MaxRecord {

@@ -41,7 +41,8 @@ func (e *entries) find(mod api.Module, name string) (api.Function, error) {
 	if e.first == nil {
 		e.first = make([]byte, firstStack)
 	}
-	if e.stack = replaceStack(fn, e.first); e.stack != nil {
+	e.stack = replaceStack(fn, e.first)
+	if e.stack != nil {
 		e.mod, e.name, e.fn = mod, name, fn
 	}
 	return fn, nil
@@ -85,7 +86,8 @@ func member(v reflect.Value, path ...string) reflect.Value {
 
 // field returns the address of a member, or nil if none of this type exists.
 func field[T any](v reflect.Value, path ...string) *T {
-	if v = member(v, path...); !v.CanAddr() || v.Type() != reflect.TypeFor[T]() {
+	v = member(v, path...)
+	if !v.CanAddr() || v.Type() != reflect.TypeFor[T]() {
 		return nil
 	}
 	return (*T)(v.Addr().UnsafePointer())

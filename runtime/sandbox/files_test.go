@@ -40,7 +40,8 @@ func (s step) on(fs wazerosys.FS, open map[string]wazerosys.File) string {
 	f := open[s.path]
 	switch s.what {
 	case "mkdir":
-		if errno = fs.Mkdir(s.path, 0o700); errno == wazerosys.ENOTDIR {
+		errno = fs.Mkdir(s.path, 0o700)
+		if errno == wazerosys.ENOTDIR {
 			errno = wazerosys.ENOENT // wazero returns this for a folder of the system
 		}
 	case "rmdir":
@@ -51,7 +52,8 @@ func (s step) on(fs wazerosys.FS, open map[string]wazerosys.File) string {
 		if s.path == s.other { // wazero does nothing in this case
 			return ""
 		}
-		if errno = fs.Rename(s.path, s.other); errno == wazerosys.ENOTDIR {
+		errno = fs.Rename(s.path, s.other)
+		if errno == wazerosys.ENOTDIR {
 			errno = wazerosys.ENOENT // if both are invalid, systems return different errors
 		}
 		slash := strings.HasSuffix(s.path, "/") || strings.HasSuffix(s.other, "/")
@@ -62,7 +64,8 @@ func (s step) on(fs wazerosys.FS, open map[string]wazerosys.File) string {
 		if f != nil {
 			return ""
 		}
-		if f, errno = fs.OpenFile(s.path, s.flags, 0o600); errno == 0 {
+		f, errno = fs.OpenFile(s.path, s.flags, 0o600)
+		if errno == 0 {
 			open[s.path] = f
 		}
 	case "close":

@@ -101,7 +101,8 @@ func (g *garbage) look(now time.Time) bool {
 // call counts a host call, each of which can leave up to some hundred kilobytes
 // of garbage. It sometimes looks at the heap.
 func (g *garbage) call() {
-	if g.calls++; g.calls%callsPerLook == 0 {
+	g.calls++
+	if g.calls%callsPerLook == 0 {
 		g.look(time.Now())
 	}
 }

@@ -82,7 +82,8 @@ func hitsGuard(t testing.TB, f api.Function, args ...uint64) bool {
 	for _, err := unix.Wait4(int(pid), &status, 0, nil); errors.Is(err, unix.EINTR); {
 		_, err = unix.Wait4(int(pid), &status, 0, nil)
 	}
-	if stuck.Stop(); status.Signal() == unix.SIGKILL {
+	stuck.Stop()
+	if status.Signal() == unix.SIGKILL {
 		return hitsGuard(t, f, args...)
 	}
 	return status.Signal() == unix.SIGSEGV
@@ -205,7 +206,8 @@ func TestGuard_ignoresTheUpperHalfOfARegister(t *testing.T) {
 	needGuard(t)
 	for _, a := range accesses() {
 		mod := instanceOf(t, handmade(1, "\x00"+a.code("\x41\x00\x2c\x00\x00", 64)+"\x42\x00"), guardedMemory(t))
-		if mod.Memory().WriteByte(0, 0xff); !hitsGuard(t, mod.ExportedFunction("0"), 0) {
+		mod.Memory().WriteByte(0, 0xff)
+		if !hitsGuard(t, mod.ExportedFunction("0"), 0) {
 			t.Errorf("%x does not fault", a.opcode)
 		}
 	}

@@ -139,7 +139,8 @@ func (m *image) pausing() bool {
 	if m.unused < unusedImages {
 		return false
 	}
-	if m.paused++; m.paused < pausedImages {
+	m.paused++
+	if m.paused < pausedImages {
 		return true
 	}
 	m.unused, m.paused = unusedImages-1, 0
@@ -160,7 +161,8 @@ var errNotRestored = errors.New("the memory cannot be restored")
 func (m *image) reset(memory *memory) error {
 	m.unused = 0
 	m.continueClock()
-	if m.restore(memory); !m.restored {
+	m.restore(memory)
+	if !m.restored {
 		return errNotRestored
 	}
 	m.restored = false

@@ -88,7 +88,8 @@ func TestImage_largeMemoryHasNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := reusable(t, file)
-	if r.markWithin(t, "n", 80<<20); r.image.mod != nil {
+	r.markWithin(t, "n", 80<<20)
+	if r.image.mod != nil {
 		t.Errorf("an image has %d bytes", r.image.size)
 	}
 }

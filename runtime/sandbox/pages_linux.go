@@ -215,7 +215,8 @@ func (p *pages) scan(memory []byte, use func([]pageRange)) error {
 		if errno != 0 {
 			return errno
 		}
-		if use(p.found[:n]); n > 0 { // with more than 512 ranges, Linux can report an earlier end of its walk
+		use(p.found[:n])
+		if n > 0 { // with more than 512 ranges, Linux can report an earlier end of its walk
 			arg.walkEnd = max(arg.walkEnd, p.found[n-1].end)
 		}
 		if at == base && arg.walkEnd >= end {

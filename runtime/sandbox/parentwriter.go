@@ -152,7 +152,8 @@ func (a *parentWriter) tick() {
 
 // added records that a message was appended. The caller holds the lock.
 func (a *parentWriter) added(now time.Time) {
-	if a.n++; a.n == 1 {
+	a.n++
+	if a.n == 1 {
 		a.since, a.soon = now, false
 	}
 }

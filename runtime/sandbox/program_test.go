@@ -155,7 +155,8 @@ func (p *program) value(depth int) {
 		p.emit(0x20, byte(p.next(2))) // local.get
 		return
 	}
-	switch depth--; p.next(10) {
+	depth--
+	switch p.next(10) {
 	case 0:
 		p.emit(0x41, byte(p.next(64))) // i32.const
 	case 1:

@@ -240,11 +240,13 @@ func (r *runner) envelope() []byte {
 	}
 	b = append(b, `,"deadline":"`...)
 	b = r.began.Add(time.Duration(a.Timeout)).UTC().AppendFormat(b, time.RFC3339Nano)
-	if b = append(b, '"'); a.Shares {
+	b = append(b, '"')
+	if a.Shares {
 		b = append(b, `,"share_files":true`...) // Python expects it at the end
 	}
 	b = append(b, '}')
-	if r.text = b; cap(b) > keepOutput {
+	r.text = b
+	if cap(b) > keepOutput {
 		r.text = nil
 	}
 	return b

@@ -74,7 +74,8 @@ func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.Sta
 	r.memory.tell = page.SetMemory
 	r.files = newFiles(&r.memory)
 	r.continuation.r, r.files.log, r.log.muted = r, &r.continuation.log, r.continuation.repeats
-	if r.continuation.stack.entries = &r.entries; slices.Contains(os.Args, NameUnsaved) {
+	r.continuation.stack.entries = &r.entries
+	if slices.Contains(os.Args, NameUnsaved) {
 		r.continuation.stack.unsaved, r.continuation.stack.imported = &r.log, uint32(len(e.mod.ImportedFunctions()))
 	}
 	r.ctx = experimental.WithMemoryAllocator(ctx, &r.memory)
@@ -307,7 +308,8 @@ func (e errMissing) Error() string { return "the module does not export " + stri
 func (r *runner) call(mod api.Module) (err error) {
 	defer func() { // outside of the guest, wazero does not recover what ends an attempt
 		if p := recover(); p != nil {
-			if err, _ = p.(error); !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && !errors.Is(err, errRetry) && divergence(err) == "" {
+			err, _ = p.(error)
+			if !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && !errors.Is(err, errRetry) && divergence(err) == "" {
 				panic(p)
 			}
 		}
@@ -434,7 +436,8 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	case r.host.failed != nil && (res.Exit == frame.ExitOK || res.Exit == frame.ExitCode):
 		res.Exit, res.Message = frame.ExitFail, r.host.failed
 	case res.Exit == frame.ExitOK:
-		if res.Requests = r.host.requests.text(); r.host.requests.wait == nil {
+		res.Requests = r.host.requests.text()
+		if r.host.requests.wait == nil {
 			res.Output = r.stdout.b
 		}
 	case r.memory.refused && (res.Exit == frame.ExitTrap || res.Exit == frame.ExitCode && res.Code != queue.ExitTempFail):

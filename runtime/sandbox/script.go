@@ -54,7 +54,8 @@ func (r *runner) useImage(body []byte) error {
 	images := r.memory.region.images
 	kept := 0
 	if !m.Base {
-		if kept = 1; len(images) == 0 {
+		kept = 1
+		if len(images) == 0 {
 			return errors.New("the base image is missing")
 		}
 	}

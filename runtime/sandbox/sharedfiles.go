@@ -69,7 +69,8 @@ func (s *sharedStream) Read(p []byte) (int, error) {
 		if err := s.call(abi.OpShared, strconv.AppendInt(nil, int64(s.pieces), 10)); err != nil {
 			return 0, err
 		}
-		if s.pieces++; len(s.r.host.waiting) == 0 {
+		s.pieces++
+		if len(s.r.host.waiting) == 0 {
 			return 0, io.EOF
 		}
 	}

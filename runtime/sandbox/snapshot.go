@@ -28,13 +28,15 @@ func (s *instanceState) read(r *runner, mod api.Module, limit int) int64 {
 	}
 	memory := r.memory.region.bytes[:r.memory.size]
 	s.Begin(r.memory.size, globals, limit)
-	if s.complete = r.script; r.script {
+	s.complete = r.script
+	if r.script {
 		s.compare(&r.image, memory)
 		return int64(s.Sum())
 	}
 	// Another sandbox may have no image of this module, so the checksum cannot depend on one.
 	sum := crc32.Update(s.Sum(), crc32.IEEETable, memory)
-	if s.complete = limit > 0 && r.resumes && r.image.reusable(nil) && !r.files.dirty && !r.attempt.Shares; s.complete {
+	s.complete = limit > 0 && r.resumes && r.image.reusable(nil) && !r.files.dirty && !r.attempt.Shares
+	if s.complete {
 		s.compare(&r.image, memory)
 	}
 	return int64(sum)

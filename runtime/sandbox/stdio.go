@@ -101,7 +101,8 @@ func (l *log) reset(max int64, to logTarget) {
 }
 
 func (l *log) Write(p []byte) (int, error) {
-	if l.used = l.used || len(p) > 0; l.muted != nil && l.muted() {
+	l.used = l.used || len(p) > 0
+	if l.muted != nil && l.muted() {
 		return len(p), nil
 	}
 	if l.to != nil {

@@ -91,7 +91,8 @@ func TestOutput(t *testing.T) {
 		t.Error(err)
 	}
 	o.reset(4, &log{})
-	if write("into the log"); len(o.b) != 0 || o.log.total != 12 {
+	write("into the log")
+	if len(o.b) != 0 || o.log.total != 12 {
 		t.Errorf("%q %d", o.b, o.log.total)
 	}
 }

@@ -168,7 +168,8 @@ func (s *stopper) left() time.Duration { return max(0, time.Until(s.deadline)) }
 func (s *stopper) check() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.look(time.Now()); s.reason != nil {
+	s.look(time.Now())
+	if s.reason != nil {
 		panic(s.reason) // wazero returns it to the caller of the guest
 	}
 }

@@ -75,7 +75,8 @@ func (m *CommitMarkers) Recover(announced []byte, c Conn) (progress [][]byte, er
 		return nil, err
 	}
 	for _, row := range rows {
-		if m.last++; len(row) > 0 {
+		m.last++
+		if len(row) > 0 {
 			plain, err := m.place.Key.Open(row, strconv.Itoa(m.last))
 			if err != nil {
 				return nil, fmt.Errorf("marker %d in %s: %w", m.last, m.place.Table, err)
@@ -209,7 +210,8 @@ func (m *CommitMarkers) send(s *Session, request []byte, last byte) (err error) 
 		}
 		return pg.pass(s, request)
 	}
-	switch pg.unanswered = before; {
+	pg.unanswered = before
+	switch {
 	case how == refuse && last == flush:
 		return fmt.Errorf("%w: with exactly_once, %s", ErrLost, refusal)
 	case how == refuse:
@@ -336,7 +338,8 @@ func (m *CommitMarkers) commit(s *Session, request, answer []byte) error {
 		m.last++
 		m.Attempt.Committed()
 	}
-	if s.Unread = append(s.Unread, answer...); marker != nil && mathrand.N(100) == 0 {
+	s.Unread = append(s.Unread, answer...)
+	if marker != nil && mathrand.N(100) == 0 {
 		_, _ = pg.query(s, fmt.Sprintf("DELETE FROM %s WHERE ctid = ANY(ARRAY(SELECT ctid FROM %[1]s WHERE id < %s LIMIT 1000 FOR UPDATE SKIP LOCKED))",
 			m.place.Table, literal(idAt(time.Now().Add(-keptFor))))) // a later commit tries again
 	}
@@ -360,7 +363,8 @@ func (m *CommitMarkers) insert(s *Session, answer []byte) (marker []byte, err er
 	unread, status, changed := s.Unread, pg.status, pg.changed
 	s.Unread, pg.status, pg.changed = slices.Concat(unread, answer), idle, false // as after the commit
 	progress, err := m.Attempt.Progress()
-	if s.Unread, pg.status, pg.changed = unread, status, changed; err != nil {
+	s.Unread, pg.status, pg.changed = unread, status, changed
+	if err != nil {
 		return nil, pg.raise(s, err.Error())
 	}
 	if m.place == nil {
@@ -390,11 +394,13 @@ func (m *CommitMarkers) resolve(s *Session, marker, answer []byte) error {
 	if err := m.announce(); err != nil { // the empty rows can be those of a later attempt
 		return err
 	}
-	if m.last += len(rows); len(rows[0]) == 0 {
+	m.last += len(rows)
+	if len(rows[0]) == 0 {
 		return ErrLost
 	}
 	m.Attempt.Committed()
-	if s.Unread = append(s.Unread, answer...); s.Lost || s.Postgres.restore(s) != nil {
+	s.Unread = append(s.Unread, answer...)
+	if s.Lost || s.Postgres.restore(s) != nil {
 		s.lose()
 	}
 	return nil

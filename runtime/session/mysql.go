@@ -47,7 +47,8 @@ func (m *mysql) sent(p []byte) {
 	}
 	for len(p) > 0 {
 		var packet []byte
-		switch packet, p = m.out.next(p, mysqlHead, mysqlSize); {
+		packet, p = m.out.next(p, mysqlHead, mysqlSize)
+		switch {
 		case packet == nil:
 		case packet[3] == 0 && len(packet) > mysqlHead:
 			m.loggedIn = true
@@ -132,7 +133,8 @@ func (*mysql) exchange(c Conn, packets []byte) error {
 	var err error
 	for unsent := packets; err == nil; unsent, p, err = c.Transfer(unsent) {
 		for len(p) > 0 {
-			if packet, p = in.next(p, mysqlHead, mysqlSize); len(packet) > mysqlHead && packet[mysqlHead] == failed {
+			packet, p = in.next(p, mysqlHead, mysqlSize)
+			if len(packet) > mysqlHead && packet[mysqlHead] == failed {
 				return ErrLost
 			}
 			if len(p) == 0 && len(packet) > mysqlHead+4 && packet[mysqlHead] == ok {
@@ -151,7 +153,8 @@ func mysqlRoundTrip(c Conn, out []byte) (in []byte, open bool, err error) {
 	const pong, pongSize = "\x07\x00\x00\x01\x00\x00\x00", 11 // the status and the number of warnings follow
 	for out = append(out, 1, 0, 0, 0, mysqlPing); len(in) < pongSize || !bytes.HasPrefix(in[len(in)-pongSize:], []byte(pong)); {
 		unsent, p, err := c.Transfer(out)
-		if out, in = unsent, append(in, p...); err != nil || len(in) > maxUnread {
+		out, in = unsent, append(in, p...)
+		if err != nil || len(in) > maxUnread {
 			return nil, false, ErrLost
 		}
 	}
@@ -193,7 +196,8 @@ func (m *mysql) save(s *Session) error {
 	}
 	rows, _, err = mysqlRoundTrip(s.Conn, mysqlStatement("SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
 	found := mysqlInsertID.FindSubmatch(rows)
-	if s.Lost = found == nil; !s.Lost {
+	s.Lost = found == nil
+	if !s.Lost {
 		m.InsertID = string(found[1])
 	}
 	return err

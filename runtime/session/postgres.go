@@ -93,7 +93,8 @@ func (pg *postgres) sent(p []byte) {
 		}
 	}
 	for len(p) > 0 {
-		if m, p = pg.out.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] != 'd' }); m != nil {
+		m, p = pg.out.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] != 'd' })
+		if m != nil {
 			pg.follow(m)
 		}
 	}
@@ -182,9 +183,11 @@ func (pg *postgres) statements(sql string) []statement {
 func (pg *postgres) received(p []byte) {
 	for len(p) > 0 && pg.Startup != nil {
 		var m []byte
-		switch m, p = pg.in.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] == 'Z' || h[0] == 'S' }); {
+		m, p = pg.in.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] == 'Z' || h[0] == 'S' })
+		switch {
 		case len(m) > head && m[0] == 'Z':
-			if pg.status = m[head]; pg.status == idle {
+			pg.status = m[head]
+			if pg.status == idle {
 				pg.changed, pg.local, pg.called = pg.changed || pg.called, false, false
 			}
 			pg.unanswered = max(pg.unanswered-1, 0)
@@ -208,7 +211,8 @@ func (pg *postgres) exchange(c Conn, request []byte) (answer []byte, err error) 
 		var p []byte
 		request, p, err = c.Transfer(request)
 		pg.received(p)
-		if answer = append(answer, p...); len(answer) > maxUnread {
+		answer = append(answer, p...)
+		if len(answer) > maxUnread {
 			return nil, errLarge
 		}
 	}
@@ -221,7 +225,8 @@ func (pg *postgres) pass(s *Session, request []byte) (err error) {
 		var p []byte
 		request, p, err = s.Conn.Transfer(request)
 		pg.received(p)
-		if s.Unread = append(s.Unread, p...); len(s.Unread) > maxUnread {
+		s.Unread = append(s.Unread, p...)
+		if len(s.Unread) > maxUnread {
 			return errLarge
 		}
 	}
@@ -267,7 +272,8 @@ func (pg *postgres) query(s *Session, sql string) (rows [][]byte, err error) {
 		message('B', name+name+none+none+none), message('E', name+none+none), closePortal, message('S', "")))
 	ours := false
 	for m := range messages(answer) {
-		if ours = ours || m[0] == '3'; !ours || m[0] == 'A' {
+		ours = ours || m[0] == '3'
+		if !ours || m[0] == 'A' {
 			s.Unread = append(s.Unread, m...)
 		} else if m[0] == 'D' {
 			rows = append(rows, m[min(head+2+4, len(m)):])

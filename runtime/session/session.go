@@ -52,11 +52,13 @@ func (s *Session) Sent(p []byte) {
 		return
 	}
 	if !s.begun {
-		if s.begun, s.HTTP = true, isHTTPRequest(p); isPostgresStart(p) {
+		s.begun, s.HTTP = true, isHTTPRequest(p)
+		if isPostgresStart(p) {
 			s.Postgres = &postgres{}
 		}
 	}
-	switch s.awaited = true; {
+	s.awaited = true
+	switch {
 	case s.Postgres != nil:
 		s.Postgres.sent(p)
 	case s.MySQL != nil:
@@ -116,7 +118,8 @@ func (s *Session) IsIdle() bool { return s.Postgres != nil || s.MySQL != nil && 
 
 // Reopen gives a session a new stream, before the guest sends its next bytes.
 func (s *Session) Reopen(next []byte) (err error) {
-	switch s.begun = true; {
+	s.begun = true
+	switch {
 	case s.Lost, s.Postgres != nil && string(next) == terminate, s.MySQL != nil && mysqlLooksBack.Match(next):
 		err = ErrLost
 	case s.Postgres != nil:
@@ -147,7 +150,8 @@ const maxKept = 1 << 20
 // head, and whether they are needed.
 func (s *splitter) next(p []byte, head int, measure func(head []byte) (size int, keep bool)) (message, rest []byte) {
 	missing := max(0, head-len(s.message))
-	if s.message = append(s.message, p[:min(missing, len(p))]...); len(p) < missing {
+	s.message = append(s.message, p[:min(missing, len(p))]...)
+	if len(p) < missing {
 		return nil, nil
 	}
 	size, keep := measure(s.message)
@@ -158,7 +162,8 @@ func (s *splitter) next(p []byte, head int, measure func(head []byte) (size int,
 	if keep {
 		s.message = append(s.message, p[:min(n, maxKept-len(s.message))]...)
 	}
-	if s.left -= n; s.left == 0 {
+	s.left -= n
+	if s.left == 0 {
 		message, s.message = s.message, s.message[:0]
 	}
 	return message, p[n:]

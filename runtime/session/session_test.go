@@ -85,7 +85,8 @@ func FuzzSession(f *testing.F) {
 	f.Add([]byte{}, []byte("\x01\x00\x00\x00\x0a"), append([]byte{32, 0, 0, 1}, make([]byte, 32)...), append([]byte{7, 0, 0, 1}, make([]byte, 7)...))
 	f.Fuzz(func(_ *testing.T, first, greeting, request, answer []byte) {
 		s, m := New(&peer{answer}, append([]byte{0}, first...)), CommitMarkers{Attempt: replaced{}}
-		if s.Received(greeting); !m.Hold(s, request) {
+		s.Received(greeting)
+		if !m.Hold(s, request) {
 			s.Sent(request)
 		}
 		_, _, _ = m.Release(s), s.Save(), s.Reopen(request)

@@ -85,7 +85,8 @@ func classify(words []string) (s statement) {
 	case "begin", "start":
 		s.effect = begins
 	case "commit", "end":
-		if s.effect = commits; second == "prepared" || has("chain") && !has("no") {
+		s.effect = commits
+		if second == "prepared" || has("chain") && !has("no") {
 			s.effect = unmarked
 		}
 	case "rollback", "abort":
@@ -93,7 +94,8 @@ func classify(words []string) (s statement) {
 			s.effect = rollsBack
 		}
 	case "prepare":
-		if s.changes = true; second == "transaction" {
+		s.changes = true
+		if second == "transaction" {
 			s.effect = unmarked
 		}
 	case "discard":
@@ -105,7 +107,8 @@ func classify(words []string) (s statement) {
 	case "set":
 		s.local = second == "local"
 		s.changes = !s.local && second != "transaction" && second != "constraints"
-		if s.settings = settingNames(words[:min(3, len(words))]); has("authorization") || has("session_authorization") {
+		s.settings = settingNames(words[:min(3, len(words))])
+		if has("authorization") || has("session_authorization") {
 			s.settings = []string{"session_authorization"}
 		}
 	case "reset", "listen", "deallocate":
@@ -128,7 +131,8 @@ func classify(words []string) (s statement) {
 // settingNames returns the words that look like app.tenant.
 func settingNames(words []string) (names []string) {
 	for _, w := range words {
-		if w = strings.Trim(w, `'"`); len(w) < 100 && strings.Contains(w, ".") && w[0] >= '_' && wordEnd(w, 0) == len(w) {
+		w = strings.Trim(w, `'"`)
+		if len(w) < 100 && strings.Contains(w, ".") && w[0] >= '_' && wordEnd(w, 0) == len(w) {
 			names = append(names, strings.Clone(w))
 		}
 	}

@@ -61,7 +61,8 @@ func check(r io.Reader) (summary, error) {
 	if err == nil {
 		_, err = io.Copy(io.Discard, in) // what follows the last entry counts, too
 	}
-	switch s.size = offset(); {
+	s.size = offset()
+	switch {
 	case s.size > MaxUnpacked:
 		return summary{}, errUnpacked
 	case err != nil && !errors.Is(err, errNoArchive):
@@ -175,7 +176,8 @@ func (n *names) add(h *tar.Header) error {
 	case exists:
 		return fmt.Errorf("%q appears twice", short(name))
 	}
-	if n.files++; n.files > MaxFiles {
+	n.files++
+	if n.files > MaxFiles {
 		return fmt.Errorf("there are more than %d files: remove files that the tasks do not need", MaxFiles)
 	}
 	if strings.HasPrefix(name+"/", PackageFolder) {

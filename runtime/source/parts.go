@@ -36,7 +36,8 @@ func checkParts(parts []Part) error {
 		if len(p.Digest) != len("sha256:")+2*sha256.Size || !digestPattern.MatchString(p.Digest) || p.Size <= 0 || repeated {
 			return fmt.Errorf("part %d needs a size and a digest of its own", i)
 		}
-		if total += min(p.Size, MaxCompressed+1); total > MaxCompressed {
+		total += min(p.Size, MaxCompressed+1)
+		if total > MaxCompressed {
 			return errCompressed
 		}
 	}

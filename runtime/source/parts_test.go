@@ -92,7 +92,8 @@ func FuzzSplit(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var p Pieces
 		var err error
-		if peakmem.Check(t, 32<<20, func() { p, err = Split(b) }); err != nil {
+		peakmem.Check(t, 32<<20, func() { p, err = Split(b) })
+		if err != nil {
 			return
 		}
 		var all []string

@@ -118,7 +118,8 @@ func TakePackages(files map[string]string, packages [][]string) (parts [][]strin
 				taken = append(taken, name)
 			}
 		}
-		if slices.Sort(taken); taken != nil {
+		slices.Sort(taken)
+		if taken != nil {
 			parts = append(parts, taken)
 		}
 	}

@@ -159,7 +159,8 @@ func FuzzCheck(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var m Manifest
 		var err error
-		if peakmem.Check(t, 32<<20, func() { m, err = Check(b) }); err != nil {
+		peakmem.Check(t, 32<<20, func() { m, err = Check(b) })
+		if err != nil {
 			return
 		}
 		if got, err := ReadManifest(bytes.NewReader(b)); err != nil || !reflect.DeepEqual(got, m) {

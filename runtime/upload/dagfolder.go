@@ -43,7 +43,8 @@ func (r *importReport) addTo(m *wire.Module) error {
 			return fmt.Errorf("windrow_describe returned no valid manifest: %w", err)
 		}
 		e.Message = queue.Clip(e.Message, maxErrorBytes/len(r.Errors))
-		if traces += len(e.Trace); traces > maxErrorBytes {
+		traces += len(e.Trace)
+		if traces > maxErrorBytes {
 			e.Trace = ""
 		}
 		e.Kept = nil

@@ -343,7 +343,8 @@ func ReadManifest(raw []byte, module string, out *wire.Module) (err error) {
 	if out.Workflows, err = readDefinitions("workflow", man.Workflows); err != nil {
 		return err
 	}
-	if out.Schedules, err = readDefinitions("schedule", man.Schedules); err != nil || out.Import == nil {
+	out.Schedules, err = readDefinitions("schedule", man.Schedules)
+	if err != nil || out.Import == nil {
 		return err
 	}
 	return man.Import.addTo(out)

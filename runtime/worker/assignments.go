@@ -184,7 +184,8 @@ func (w *Worker) done(j *job, r *host.Result) {
 	release := r.Hold()
 	w.slow.Go(func() { // the search can take long
 		j.removeSecrets(&r.Outcome)
-		if w.finish(j, r); j.release == nil {
+		w.finish(j, r)
+		if j.release == nil {
 			release()
 		}
 	})

@@ -13,7 +13,8 @@ func (w *Worker) setConcurrency(wanted uint32) {
 	n := max(w.cfg.Concurrency, min(int(wanted), w.cfg.MaxConcurrency))
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.wanted = int(wanted); w.resize(n) {
+	w.wanted = int(wanted)
+	if w.resize(n) {
 		w.log.Info("changed the concurrency", "concurrency", n, "wanted", wanted)
 	}
 }
@@ -67,7 +68,8 @@ func (p pools) queued() (n int) {
 func (w *Worker) countStream(pool namedPool, change int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.pools[pool] += change; w.pools[pool] == 0 {
+	w.pools[pool] += change
+	if w.pools[pool] == 0 {
 		delete(w.pools, pool)
 	}
 }

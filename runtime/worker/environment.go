@@ -54,7 +54,8 @@ func (w *Worker) startWithEnvironments(list []prepared) {
 		e := known[key]
 		if e == nil || e.index < p.job.fence.Index {
 			var f *fault
-			if e, f = w.readEnvironment(ctx, p); f != nil {
+			e, f = w.readEnvironment(ctx, p)
+			if f != nil {
 				w.refuse(p.job, f)
 				continue
 			}

@@ -199,7 +199,8 @@ func (j *job) dropOldRecord() {
 	if o.Record == nil || time.Since(j.storedAt) < RecordWithin {
 		return
 	}
-	if o.Record = nil; o.OK {
+	o.Record = nil
+	if o.OK {
 		o.Fail(unavailable("the function cannot wait: the cluster has not accepted its record for %.0f minutes", RecordWithin.Minutes()))
 	}
 }

@@ -35,7 +35,8 @@ func TestUnsentLog_hidesSecretsInAnyPieces(t *testing.T) {
 			if got == "" {
 				t.Fatalf("pieces of %d bytes: followers receive nothing before the end", size)
 			}
-			if got += string(j.unsentLog(true)); got != want {
+			got += string(j.unsentLog(true))
+			if got != want {
 				t.Fatalf("pieces of %d bytes: followers receive %q", size, got)
 			}
 		}
@@ -47,7 +48,8 @@ func TestRemoveSecrets_masksTextsAndRefusesData(t *testing.T) {
 	j := jobWith(secret, "sandbox")
 	for kind, want := range map[string]string{secret: "**********", queue.ErrCrashed: queue.ErrCrashed} {
 		o := queue.Outcome{Error: &queue.Error{Type: kind}}
-		if j.removeSecrets(&o); o.Error.Type != want {
+		j.removeSecrets(&o)
+		if o.Error.Type != want {
 			t.Errorf("the type %s becomes %s", kind, o.Error.Type)
 		}
 	}
@@ -63,7 +65,8 @@ func TestRemoveSecrets_masksTextsAndRefusesData(t *testing.T) {
 		"the state contains": {State: []queue.StateChange{{Key: secret}}}, "the waiting task": {Defer: &queue.Deferral{State: value}},
 	} {
 		o.OK = true
-		if j.removeSecrets(&o); o.OK || !strings.Contains(o.Error.Message, what) || dataWithSecret(j.secrets.Load(), &o) != "" {
+		j.removeSecrets(&o)
+		if o.OK || !strings.Contains(o.Error.Message, what) || dataWithSecret(j.secrets.Load(), &o) != "" {
 			t.Errorf("%s: %+v", what, o)
 		}
 	}
@@ -79,7 +82,8 @@ type vault struct {
 func (v *vault) HandleHostCall(_ context.Context, q *HostCall) (int64, []byte) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.calls++; q.Op != abi.OpEnv {
+	v.calls++
+	if q.Op != abi.OpEnv {
 		return 0, []byte(v.value)
 	}
 	if v.value == "" {
@@ -129,7 +133,8 @@ func TestEnvironment_isAsNewAsTheAssignment(t *testing.T) {
 		}
 		p.stage.mu.Unlock()
 		v.mu.Lock()
-		if v.value = ""; v.calls != 2 {
+		v.value = ""
+		if v.calls != 2 {
 			t.Errorf("%d requests for two log entries", v.calls)
 		}
 		v.mu.Unlock()

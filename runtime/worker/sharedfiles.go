@@ -81,7 +81,8 @@ func fetch(ctx context.Context, blobs Blobs, digest string) ([]byte, error) {
 func (f *sharedFiles) write(piece []byte) (code int64, data []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.size += len(piece); f.size > sharedfiles.MaxLayer {
+	f.size += len(piece)
+	if f.size > sharedfiles.MaxLayer {
 		return abi.CodeSize, fmt.Appendf(nil, "the files that this attempt has written are larger than %d MiB: "+
 			"delete those that later steps do not need, and store large data in S3", sharedfiles.MaxLayer>>20)
 	}

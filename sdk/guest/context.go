@@ -99,7 +99,8 @@ func (c *Context) pause() (renew func()) {
 	return func() {
 		defer c.mu.Unlock()
 		c.known = sync.Once{}
-		if c.seen = false; c.inner != nil {
+		c.seen = false
+		if c.inner != nil {
 			c.startTimer()
 		}
 	}

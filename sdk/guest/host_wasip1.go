@@ -36,7 +36,8 @@ var coroutine struct {
 }
 
 func enter(work func() int32) int32 {
-	if coroutine.work = work; coroutine.next == nil {
+	coroutine.work = work
+	if coroutine.next == nil {
 		coroutine.next, _ = iter.Pull(func(leave func(int32) bool) {
 			for coroutine.leave = leave; ; {
 				leave(coroutine.work())

@@ -79,7 +79,8 @@ func (s *scanner) unexpected(want string) error {
 
 // end returns an error if anything follows the value.
 func (s *scanner) end() error {
-	if s.peek(); s.i < len(s.b) {
+	s.peek()
+	if s.i < len(s.b) {
 		return s.fail("something follows the value")
 	}
 	return nil

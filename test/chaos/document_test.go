@@ -143,7 +143,8 @@ func (m *maker) text(s map[string]any) string {
 func (m *maker) list(s map[string]any, depth int) any {
 	out := []any{}
 	for range m.length(bound(s, "maxItems", 1000)) {
-		if m.left -= 2; m.left <= 0 || depth > 3 {
+		m.left -= 2
+		if m.left <= 0 || depth > 3 {
 			break
 		}
 		out = append(out, m.value("", s["items"], depth+1))
@@ -164,7 +165,8 @@ func (m *maker) object(s map[string]any, depth int) any {
 	}
 	if more, ok := s["additionalProperties"].(map[string]any); ok {
 		for i := range m.length(64) {
-			if m.left -= 8; m.left <= 0 || depth > 3 {
+			m.left -= 8
+			if m.left <= 0 || depth > 3 {
 				break
 			}
 			out["key"+string(rune('a'+i%26))+string(rune('a'+i/26))] = m.value("", more, depth+1)

@@ -50,7 +50,8 @@ func TestReadStore_omitsOnlyExpiredRecords(t *testing.T) {
 	s.Begin()
 	for i := range uint32(expired + 1) {
 		id := queue.ID{1}.Plus(i)
-		if s.Put(keys.Input(id), []byte("x")); i < expired {
+		s.Put(keys.Input(id), []byte("x"))
+		if i < expired {
 			s.Expire(0, id, 0)
 		}
 	}
@@ -136,7 +137,8 @@ func sameCheckpoint(c *testnode.Cluster) error {
 func difference(a, b records) string {
 	count, example := 0, ""
 	note := func(key, what string) {
-		if count++; example == "" || key < example {
+		count++
+		if example == "" || key < example {
 			example = fmt.Sprintf("%q %s", key, what)
 		}
 	}

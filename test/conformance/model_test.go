@@ -67,7 +67,8 @@ func play(c *wire.Canvas, revoked ...string) expected {
 	}
 	e := m.canvas(path, c, nil)
 	m.out.State, m.out.Cause = "success", e.cause
-	if m.out.Result = e.value; !e.ok {
+	m.out.Result = e.value
+	if !e.ok {
 		m.out.State, m.out.Result = "failed", nil
 	}
 	return m.out

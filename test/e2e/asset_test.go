@@ -42,7 +42,8 @@ func TestAssetsBetweenWorkflows(t *testing.T) {
 	var id string
 	testnode.Poll(t, "the report to run", func() error {
 		s, err := c.Schedules.Get(t.Context(), "report")
-		if id = s.LastRun; err == nil && id == "" {
+		id = s.LastRun
+		if err == nil && id == "" {
 			err = errors.New("it has not begun")
 		}
 		return err

@@ -234,7 +234,8 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 		}
 		waiting(t, c, revoked.ID)
 		_, err = c.Tasks.Revoke(t.Context(), revoked.ID, false)
-		if _, err2 = c.Tasks.Signal(t.Context(), paid.ID, "paid", 7); err != nil || err2 != nil {
+		_, err2 = c.Tasks.Signal(t.Context(), paid.ID, "paid", 7)
+		if err != nil || err2 != nil {
 			t.Fatal(err, err2)
 		}
 		if got, err := c.Tasks.Wait(t.Context(), paid.ID); err != nil || string(got.Result) != "7" {
@@ -465,7 +466,8 @@ func survive(t *testing.T, c *windrow.Client, kill func()) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if want[s.ID] = result; task == "later" {
+			want[s.ID] = result
+			if task == "later" {
 				last = s.ID
 			}
 		}

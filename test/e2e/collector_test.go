@@ -64,7 +64,8 @@ func (c *collector) keep(request *coltrace.ExportTraceServiceRequest) {
 				span := tracedSpan{name: s.GetName(), trace: hex.EncodeToString(s.GetTraceId()), id: hex.EncodeToString(s.GetSpanId()), parent: hex.EncodeToString(s.GetParentSpanId()),
 					node: node, start: s.GetStartTimeUnixNano(), end: s.GetEndTimeUnixNano(), attrs: map[string]string{}, failed: s.GetStatus().GetCode() == 2}
 				for _, a := range s.GetAttributes() {
-					if span.attrs[a.GetKey()] = a.GetValue().GetStringValue(); span.attrs[a.GetKey()] == "" {
+					span.attrs[a.GetKey()] = a.GetValue().GetStringValue()
+					if span.attrs[a.GetKey()] == "" {
 						span.attrs[a.GetKey()] = fmt.Sprint(a.GetValue().GetIntValue())
 					}
 				}
@@ -112,7 +113,8 @@ func (c *collector) wait(t *testing.T, trace, caller string, paths ...string) ma
 			found[path(spans, &s, caller)]++
 		}
 		for _, p := range paths {
-			if found[p]--; found[p] < 0 {
+			found[p]--
+			if found[p] < 0 {
 				return fmt.Errorf("no span %q; there are %v", p, found)
 			}
 		}

@@ -27,7 +27,8 @@ func TestMark_stoppedMapKeepsItsSuccessfulItems(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if runs = m.Runs; len(runs) == 0 {
+		runs = m.Runs
+		if len(runs) == 0 {
 			return errors.New("the map has no run")
 		}
 		return nil

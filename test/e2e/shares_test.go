@@ -156,7 +156,8 @@ func TestKeysUnder64Clients(t *testing.T) {
 				continue
 			}
 			run = slices.DeleteFunc(run, func(r *wire.Task) bool { return !r.FinishedAt.After(task.StartedAt.Time) })
-			if run = append(run, task); len(run) > limit {
+			run = append(run, task)
+			if len(run) > limit {
 				t.Fatalf("%d tasks run with key k%d, %d may: %+v", len(run), k, limit, run)
 			}
 			reached = max(reached, len(run))

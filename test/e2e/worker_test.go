@@ -76,7 +76,8 @@ func TestStoppedWorker(t *testing.T) {
 	slow.until("all to be started", started)
 	var sandboxes []int
 	testnode.Poll(t, "a sandbox for each task", func() error {
-		if sandboxes = zombie.Children(); len(sandboxes) < 4 {
+		sandboxes = zombie.Children()
+		if len(sandboxes) < 4 {
 			return fmt.Errorf("%d are there", len(sandboxes))
 		}
 		return nil

@@ -102,7 +102,8 @@ func (c *client) send(to *machine, q *request) (status int, body []byte, err err
 // insist repeats a request until it is done or refused. It must be safe to repeat.
 func (c *client) insist(q request) (result outcome) {
 	c.eventually(q.method+" "+q.path, func() error {
-		if result = c.once(q); result == done || result == refused {
+		result = c.once(q)
+		if result == done || result == refused {
 			return nil
 		}
 		return errors.New("the cluster is unavailable")

@@ -47,7 +47,8 @@ func (c *client) readEvents(stream *bufio.Reader, last string) string {
 			if event["event"] != "reset" && event["data"] != "" {
 				c.checkEvent(last, id, event["data"])
 			}
-			if last = id; c.random.IntN(50) == 0 { // also between the events of one log entry
+			last = id
+			if c.random.IntN(50) == 0 { // also between the events of one log entry
 				return last
 			}
 		}

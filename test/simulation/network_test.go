@@ -206,7 +206,8 @@ func (c *conn) Read(b []byte) (int, error) {
 		default:
 			c.received[0].started = true
 			size := copy(b, c.received[0].data)
-			if c.received[0].data = c.received[0].data[size:]; len(c.received[0].data) == 0 {
+			c.received[0].data = c.received[0].data[size:]
+			if len(c.received[0].data) == 0 {
 				c.received = c.received[1:]
 			}
 			return size, nil

@@ -83,7 +83,8 @@ func (c *client) runWorkflow() {
 			continue
 		}
 		q := request{method: "POST", path: "/v1/runs/" + run.ID + "/tasks/" + step + "/clear", body: wire.Clear{}, key: c.newKey()}
-		if q.refusals = []string{wire.CodeConflict, wire.CodeRunning}; c.insist(q) == done {
+		q.refusals = []string{wire.CodeConflict, wire.CodeRunning}
+		if c.insist(q) == done {
 			replaced = append(replaced, run.Tasks[step].TaskID)
 			c.count("clears")
 		}
@@ -166,7 +167,8 @@ func (c *client) checkSchedule() {
 				c.followRun(run.ID, 7, nil)
 			}
 		}
-		if cursor = page.Next; cursor == "" {
+		cursor = page.Next
+		if cursor == "" {
 			break
 		}
 	}

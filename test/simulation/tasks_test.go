@@ -88,7 +88,8 @@ func (c *client) submit(task *wire.Call, key string) (id string, ok bool) {
 	}
 	q.key = key
 	c.insist(q)
-	if q.into = &again; c.random.IntN(10) == 0 && c.once(q) == done && again.ID != accepted.ID {
+	q.into = &again
+	if c.random.IntN(10) == 0 && c.once(q) == done && again.ID != accepted.ID {
 		c.fail("the idempotency key %s has created the tasks %s and %s", key, accepted.ID, again.ID)
 	}
 	return accepted.ID, true

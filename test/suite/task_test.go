@@ -269,7 +269,8 @@ func (s *suite) events() {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if seen = append(seen, e.State); e.State == wire.StateRevoked {
+		seen = append(seen, e.State)
+		if e.State == wire.StateRevoked {
 			filter.After = e.ID
 			break
 		}

@@ -102,7 +102,8 @@ func (p *SignInProvider) authorize(w http.ResponseWriter, r *http.Request) {
 // token exchanges a code, which works once.
 func (p *SignInProvider) token(w http.ResponseWriter, r *http.Request) {
 	id, secret, ok := r.BasicAuth()
-	if secret, _ = url.QueryUnescape(secret); !ok || id != SignInClient || secret != SignInSecret {
+	secret, _ = url.QueryUnescape(secret)
+	if !ok || id != SignInClient || secret != SignInSecret {
 		reply(w, 401, map[string]any{"error": "invalid_client"})
 		return
 	}

@@ -38,7 +38,8 @@ func (w cronTicks) next(after time.Time) (time.Time, bool) {
 		if _, ok := w.fields.next(max(from, last), first); ok { // the clock skipped this tick
 			return time.Unix(s.end, 0).UTC(), true
 		}
-		if from = max(from, last, first); w.hourly() {
+		from = max(from, last, first)
+		if w.hourly() {
 			from = first
 		}
 		s = ahead

@@ -129,7 +129,8 @@ func (c column) term(text string) (uint64, error) {
 	step := 1
 	if stepped {
 		var ok bool
-		if step, ok = number(stepText); !ok || step < 1 || step > c.size() {
+		step, ok = number(stepText)
+		if !ok || step < 1 || step > c.size() {
 			return 0, c.fault(text, "the step must be between 1 and %d", c.size())
 		}
 	}

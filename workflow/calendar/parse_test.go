@@ -156,7 +156,8 @@ func FuzzParse(f *testing.F) {
 		}
 		var s Schedule
 		var err error
-		if peakmem.Check(t, 4<<20+48*int64(len(text)), func() { s, err = Parse(r) }); err != nil {
+		peakmem.Check(t, 4<<20+48*int64(len(text)), func() { s, err = Parse(r) })
+		if err != nil {
 			var fault *Error
 			if !errors.As(err, &fault) || fault.Reason == "" {
 				t.Fatalf("an error without a reason: %v", err)
@@ -190,7 +191,8 @@ func checkOrder(t interface {
 			t.Fatalf("Prev just after %s = %s, %v", tick, back, ok)
 		}
 		if i > 0 {
-			if back, ok = s.Prev(tick); !ok || !back.Equal(previous) {
+			back, ok = s.Prev(tick)
+			if !ok || !back.Equal(previous) {
 				t.Fatalf("Prev(%s) = %s, %v, want %s", tick, back, ok, previous)
 			}
 		}

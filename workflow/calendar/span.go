@@ -53,7 +53,8 @@ func spanOf(text string) (time.Duration, bool) {
 			return 0, false
 		}
 		var ok bool
-		if long, ok = scale(float64(n), 24*time.Hour); !ok || after == "" {
+		long, ok = scale(float64(n), 24*time.Hour)
+		if !ok || after == "" {
 			return long, ok
 		}
 		rest = after

@@ -86,7 +86,8 @@ func (c *compiler) add(leaf uint32, n *workflow.Node) (uint32, error) {
 // place compiles a canvas and its callbacks. path is the prefix of its node
 // names.
 func (c *compiler) place(t *Tree, path string, e *entry) (placed, error) {
-	if c.depth++; c.depth > MaxDepth {
+	c.depth++
+	if c.depth > MaxDepth {
 		return placed{}, &Error{Reason: "is nested deeper than " + strconv.Itoa(MaxDepth) + " canvases"}
 	}
 	defer func() { c.depth-- }()
@@ -209,7 +210,8 @@ func (c *compiler) chain(t *Tree, name string, e *entry) (placed, error) {
 			all.tails = append(all.tails, p.tails...)
 		}
 		all.exit = p.exit
-		if e = e.next(p.exit); before {
+		e = e.next(p.exit)
+		if before {
 			e.header = &header{first, p.tails}
 		}
 	}

@@ -239,7 +239,8 @@ func (m *model) run(t *Tree, path string, begin queue.State) (end queue.State, a
 		e, a, o := m.run(t.Body, name+"-body", after(end))
 		end, all, own = e, append(all, a...), own || o
 	default:
-		if end = begin; begin == queue.Success && m.fails[t.Leaf] && (t.Kind == Task || t.Size > 0) {
+		end = begin
+		if begin == queue.Success && m.fails[t.Leaf] && (t.Kind == Task || t.Size > 0) {
 			end, own = queue.Failure, true
 		}
 		m.state[name] = end

@@ -246,7 +246,8 @@ func TestArrange_agreesWithModel(t *testing.T) {
 		got := 0
 		for at, p := range placed {
 			for _, u := range p.Ups {
-				if got++; int(u) >= at || !want[edge{placed[u].Node, p.Node}] {
+				got++
+				if int(u) >= at || !want[edge{placed[u].Node, p.Node}] {
 					t.Fatalf("%+v: %s waits for %s", d, d.Nodes[p.Node].Name, d.Nodes[placed[u].Node].Name)
 				}
 			}

@@ -134,7 +134,8 @@ func (a *sorter) connect() error {
 func (a *sorter) tooManyEdges(w dependency) error {
 	e := &Error{Field: "after", Reason: fmt.Sprintf("creates more than %d edges: "+
 		"put a step that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
-	if e.Group = w.to.group != nil; e.Group {
+	e.Group = w.to.group != nil
+	if e.Group {
 		e.Name = w.to.group.path
 	} else {
 		e.Name = a.d.Nodes[w.to.node].Name

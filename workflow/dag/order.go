@@ -16,7 +16,8 @@ func (a *sorter) sort() error {
 	next := heap.New(func(x, y int32) bool { return x < y }, func(n int32) *int32 { return &a.place[n] })
 	for n := range a.ups {
 		a.ups[n], a.downs[n] = distinct(a.ups[n]), distinct(a.downs[n])
-		if left[n] = int32(len(a.ups[n])); left[n] == 0 {
+		left[n] = int32(len(a.ups[n]))
+		if left[n] == 0 {
 			next.Push(int32(n))
 		}
 	}
@@ -26,7 +27,8 @@ func (a *sorter) sort() error {
 		a.place[n] = int32(len(a.order))
 		a.order = append(a.order, n)
 		for _, d := range a.downs[n] {
-			if left[d]--; left[d] == 0 {
+			left[d]--
+			if left[d] == 0 {
 				next.Push(d)
 			}
 		}

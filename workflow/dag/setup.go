@@ -95,7 +95,8 @@ func (a *sorter) guards() ([][]int32, error) {
 			if !is || a.tears(int32(n)) || undone != nil && !before[n] || slices.Contains(a.ups[n], s) {
 				continue
 			}
-			if count++; count > maxGuards {
+			count++
+			if count > maxGuards {
 				return nil, &Error{Name: a.d.Nodes[i].Name, Field: "setup",
 					Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all steps together", maxGuards)}
 			}

@@ -145,7 +145,8 @@ func failedRun(c *Child, what string) *Decision {
 		e.Message += "has failed"
 	}
 	if c.Error != nil {
-		if e.Message += ": " + c.Error.Type; c.Error.Message != "" {
+		e.Message += ": " + c.Error.Type
+		if c.Error.Message != "" {
 			e.Message += ": " + c.Error.Message
 		}
 		e.ExitCode, e.Trace = c.Error.ExitCode, c.Error.Trace

@@ -72,7 +72,8 @@ func (s *splitter) split(text []byte, each func(name string, value json.RawMessa
 	}
 	var value json.RawMessage
 	for d.More() {
-		if s.parts++; s.parts > maxParts {
+		s.parts++
+		if s.parts > maxParts {
 			return fault("map.over", fmt.Sprintf("has more than %d elements; the limit is %d items. Map over pages of them", maxParts, MaxItems))
 		}
 		name := ""
@@ -132,7 +133,8 @@ func combine(n int, item func(i int) json.RawMessage) ([]json.RawMessage, error)
 	out, size := make([]json.RawMessage, n), 0
 	for i := range out {
 		out[i] = item(i)
-		if size += len(out[i]); size > maxItemBytes {
+		size += len(out[i])
+		if size > maxItemBytes {
 			return nil, tooLarge("map.over", "items")
 		}
 	}
@@ -147,7 +149,8 @@ func tooLarge(field, what string) error {
 func product(lists []named) ([]json.RawMessage, error) {
 	n := min(len(lists), 1)
 	for _, l := range lists {
-		if n *= len(l.items); n > MaxItems {
+		n *= len(l.items)
+		if n > MaxItems {
 			return nil, tooMany(n)
 		}
 	}

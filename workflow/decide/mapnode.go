@@ -129,7 +129,8 @@ func (q *evaluation) mapWorkflow(m *dag.Map, w *dag.Workflow, items []json.RawMe
 		if params[0] != '{' {
 			return nil, fault("map.do.workflow.params", "the result is "+clip(params)+"; it must be an object")
 		}
-		if size += len(params); size > maxItemBytes {
+		size += len(params)
+		if size > maxItemBytes {
 			return nil, tooLarge("map.do.workflow.params", "parameters of the items")
 		}
 		s.Params = append(s.Params, params)
@@ -173,7 +174,8 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 		if len(text) > queue.MaxInline {
 			return nil, fault(field, fmt.Sprintf("the arguments of item %d are larger than 64 KiB: pass a reference to large data", from+i))
 		}
-		if size += len(text); size > maxItemBytes {
+		size += len(text)
+		if size > maxItemBytes {
 			return nil, tooLarge(field, "arguments of the items")
 		}
 		out.Items[i] = text
@@ -255,7 +257,8 @@ func (q *evaluation) listOf(items []item) (workflow.Result, error) {
 		if all[i], err = q.Lookup.Read(r); err != nil {
 			return r, err
 		}
-		if size += len(all[i]); size > maxItemBytes {
+		size += len(all[i])
+		if size > maxItemBytes {
 			return workflow.Result{TooLarge: true}, nil
 		}
 	}
@@ -327,7 +330,8 @@ func (q *evaluation) workflow(w *dag.Workflow) (*Decision, error) {
 	if hold.DecisionState, err = json.Marshal(&mapState{Items: 1, Digest: digestOf(s.Params)}); err != nil {
 		return nil, err
 	}
-	if hold.Wait, err = q.repairedRun(hold.DecisionState); len(hold.Wait) > 0 {
+	hold.Wait, err = q.repairedRun(hold.DecisionState)
+	if len(hold.Wait) > 0 {
 		s = nil
 	}
 	return &Decision{Suspend: hold, WorkflowRuns: s}, err

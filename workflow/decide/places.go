@@ -27,7 +27,8 @@ func arrange(values []json.RawMessage, kept []*item, before []Child, workflows b
 		if kept[i] != nil {
 			continue
 		}
-		if places[i] = (place{0, len(again)}); workflows {
+		places[i] = (place{0, len(again)})
+		if workflows {
 			places[i] = place{len(again), 0}
 		}
 		again, started = append(again, values[i]), places[i].run+1
@@ -41,7 +42,8 @@ func arrange(values []json.RawMessage, kept []*item, before []Child, workflows b
 	for k := range before {
 		items := used[&before[k]]
 		for _, i := range items {
-			if places[i].run = started + len(earlier); !workflows {
+			places[i].run = started + len(earlier)
+			if !workflows {
 				places[i].index = int(kept[i].task.Ordinal()) - 1
 			}
 		}

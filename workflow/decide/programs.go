@@ -46,7 +46,8 @@ func once[T interface{ Size() int }](p *Programs, kind, text string, s expr.Scop
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	size := len(name) + made.Size()
-	if p.size += size; p.known == nil || p.size > maxPrograms {
+	p.size += size
+	if p.known == nil || p.size > maxPrograms {
 		p.known, p.size = map[string]any{}, size
 	}
 	p.known[name] = made

@@ -47,7 +47,8 @@ func digestOf(items []json.RawMessage) string {
 func keyOf(arguments []byte) string {
 	var value any
 	d := json.NewDecoder(bytes.NewReader(arguments))
-	if d.UseNumber(); d.Decode(&value) == nil {
+	d.UseNumber()
+	if d.Decode(&value) == nil {
 		arguments, _ = json.Marshal(value) // it was JSON before
 	}
 	return digestOf([]json.RawMessage{arguments})

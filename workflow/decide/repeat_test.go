@@ -112,7 +112,8 @@ func TestMap_repeatsSomeWorkflows(t *testing.T) {
 		t.Errorf("%s, %v", show(a), err)
 	}
 	changed := strings.Replace(rules, "0,1,2", "2,1,7,0", 1)
-	if got, _ = repeated(t, w, changed, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, q.Children}); !strings.Contains(got, `[{"p":7}]`) {
+	got, _ = repeated(t, w, changed, &dag.Repeat{FailedOnly: true}, &PreviousMap{note, q.Children})
+	if !strings.Contains(got, `[{"p":7}]`) {
 		t.Errorf("another list: %s", got)
 	}
 }

@@ -112,7 +112,8 @@ func (r *reader) repeated(c *wire.Call, s expr.Scope) (json.RawMessage, error) {
 	call.Link, call.LinkError = nil, nil
 	r.s.Repeats = &call
 	text, err := json.Marshal(&call)
-	if r.c.repeated += len(text); r.c.repeated > maxRepeated {
+	r.c.repeated += len(text)
+	if r.c.repeated > maxRepeated {
 		return nil, wrong("do", fmt.Sprintf("the calls of all maps and loops have more than %d MiB with their defaults: use smaller ones", maxRepeated>>20))
 	}
 	return text, err
@@ -252,7 +253,8 @@ func (r *reader) child(w *wire.ChildWorkflow, s expr.Scope) error {
 	if w.Name == "" {
 		return wrong(strings.TrimSuffix(s.Field, "params")+"name", "is required: use the name of a workflow")
 	}
-	if r.s.Child = w; w.Params == nil {
+	r.s.Child = w
+	if w.Params == nil {
 		return nil
 	}
 	_, err := r.refer(r.c.template(w.Params, s))

@@ -66,7 +66,8 @@ func parse(text string, s Scope, at place) (*Expr, error) {
 	fault := found.fault
 	if fault == nil {
 		untypeVariables(tree)
-		if checked, issues = env.Check(parsed); issues.Err() != nil {
+		checked, issues = env.Check(parsed)
+		if issues.Err() != nil {
 			return nil, worst(issues, text, s, at)
 		}
 		fault = compared(checked)

@@ -111,7 +111,8 @@ func (c *cursor) skip() ([]byte, error) {
 		case '{', '[':
 			depth++
 		case '}', ']':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				c.i++
 				return c.raw[start:c.i], nil
 			}

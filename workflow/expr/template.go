@@ -20,7 +20,8 @@ type Template struct {
 // Size returns an estimate of the memory that t uses, in bytes.
 func (t *Template) Size() (size int) {
 	for _, p := range t.parts {
-		if size += len(p.json); p.then != nil {
+		size += len(p.json)
+		if p.then != nil {
 			size += p.then.size
 		}
 	}
@@ -157,7 +158,8 @@ func (p *parser) expression(one piece, field string, text bool) error {
 	if err != nil {
 		return err
 	}
-	if p.size += e.size; p.size > maxSize {
+	p.size += e.size
+	if p.size > maxSize {
 		return tooLarge(p.scope.Field)
 	}
 	p.parts = append(p.parts, part{json: bytes.Clone(p.json.Bytes()), then: e, text: text})

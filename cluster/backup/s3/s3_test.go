@@ -198,7 +198,8 @@ type cutWriter struct {
 }
 
 func (w *cutWriter) Write(p []byte) (int, error) {
-	if w.rest -= len(p); w.rest < 0 {
+	w.rest -= len(p)
+	if w.rest < 0 {
 		_, _ = w.ResponseWriter.Write(p[:len(p)+w.rest])
 		_ = http.NewResponseController(w.ResponseWriter).Flush()
 		panic(http.ErrAbortHandler)

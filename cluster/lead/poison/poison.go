@@ -55,7 +55,8 @@ func Open(dir string, log *slog.Logger) (*Detector, error) {
 			return nil, err
 		}
 		deaths, _ := strconv.Atoi(string(text)) // the process may have died before it wrote the number
-		if d.deaths[f.Name()] = max(deaths, 1); deaths >= maxDeaths {
+		d.deaths[f.Name()] = max(deaths, 1)
+		if deaths >= maxDeaths {
 			guilty = append(guilty, f.Name())
 		}
 		log.Warn("the leader was working on a task when this server died", "work", f.Name(), "times", max(deaths, 1))

@@ -53,13 +53,16 @@ func TestDetector_refusesWorkAfterTwoDeaths(t *testing.T) {
 		if refused(d, "a") != 0 {
 			t.Error("refused after one death")
 		}
-		if d = die(t, d, true, "a"); refused(d, "a") != 1 || refused(d, "b") != 0 {
+		d = die(t, d, true, "a")
+		if refused(d, "a") != 1 || refused(d, "b") != 0 {
 			t.Errorf("after two deaths: %v", d.deaths)
 		}
-		if d = die(t, first, true, "a"); refused(d, "a") != 1 {
+		d = die(t, first, true, "a")
+		if refused(d, "a") != 1 {
 			t.Error("the death of the previous leader does not count")
 		}
-		if d = open(t, first.dir); len(d.deaths) > 0 {
+		d = open(t, first.dir)
+		if len(d.deaths) > 0 {
 			t.Errorf("work that has ended is a suspect: %v", d.deaths)
 		}
 	})
@@ -96,7 +99,8 @@ func TestDetector_limitsTheDeathsOfThreeServers(t *testing.T) {
 			}
 			for leader, n := range deaths {
 				d := open(t, t.TempDir())
-				if d.deaths["work"] = n; errors.Is(d.Run("work", false, func() error { return nil }), ErrPoison) {
+				d.deaths["work"] = n
+				if errors.Is(d.Run("work", false, func() error { return nil }), ErrPoison) {
 					continue
 				}
 				next := deaths

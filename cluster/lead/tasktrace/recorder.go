@@ -76,7 +76,8 @@ func (r *Recorder) Assign(a *state.Assigned, payload []byte) []byte {
 	}
 	at := tracing.FromHeaders(p.Headers)
 	if at.IsZero() {
-		if at = r.ofRun(&v); at.IsZero() {
+		at = r.ofRun(&v)
+		if at.IsZero() {
 			return payload
 		}
 		p.Headers = at.AddTo(p.Headers)

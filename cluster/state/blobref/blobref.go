@@ -165,7 +165,8 @@ func (x *Table) Release(h *Retention) {
 func (x *Table) Ref(namespace string, digests []string) {
 	for _, d := range digests {
 		x.useBlob(blobUse{namespace, d})
-		if x.refs[d]++; x.refs[d] == 1 && x.entry.Notices != nil {
+		x.refs[d]++
+		if x.refs[d] == 1 && x.entry.Notices != nil {
 			x.entry.Notices.Blobs = append(x.entry.Notices.Blobs, d)
 		}
 	}
@@ -175,7 +176,8 @@ func (x *Table) Ref(namespace string, digests []string) {
 func (x *Table) Unref(namespace string, digests []string) {
 	for _, d := range digests {
 		x.leaveBlob(blobUse{namespace, d})
-		if x.refs[d]--; x.refs[d] <= 0 {
+		x.refs[d]--
+		if x.refs[d] <= 0 {
 			delete(x.refs, d)
 		}
 	}
@@ -257,7 +259,8 @@ const maxBlobSize = int64(1) << 40
 // towards no quota.
 func (x *Table) useBlob(use blobUse) {
 	c := x.uses[use]
-	if c.refs++; c.refs == 1 && use.namespace != "" {
+	c.refs++
+	if c.refs == 1 && use.namespace != "" {
 		x.unsized[use] = struct{}{}
 		if x.entry.Notices != nil {
 			x.entry.Notices.Unsized = true
@@ -270,7 +273,8 @@ func (x *Table) useBlob(use blobUse) {
 // towards the namespace's quota.
 func (x *Table) leaveBlob(use blobUse) {
 	c := x.uses[use]
-	if c.refs--; c.refs > 0 {
+	c.refs--
+	if c.refs > 0 {
 		x.uses[use] = c
 		return
 	}

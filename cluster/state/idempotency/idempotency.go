@@ -309,7 +309,8 @@ func (o *owners) number(name string) uint32 {
 // add changes the number of keys in a namespace. The namespace's number is
 // freed with its last key.
 func (o *owners) add(n uint32, by int64) {
-	if o.counts[n] += by; o.counts[n] == 0 {
+	o.counts[n] += by
+	if o.counts[n] == 0 {
 		delete(o.numbers, o.names[n])
 		o.names[n], o.free = "", append(o.free, n)
 	}

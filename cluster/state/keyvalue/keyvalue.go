@@ -217,7 +217,8 @@ func (x *Store) write(p *plannedKey, version uint64) {
 		k.version = version
 		x.add(&k)
 		v := Value{Version: k.version, Expires: k.expires, Changed: x.entry.Now, Size: k.size}
-		if large = k.size > InlineValue; large {
+		large = k.size > InlineValue
+		if large {
 			x.entry.Put(LargeKey(record), codec.Encode(&largeRecord{Version: k.version, Value: p.value}))
 		} else {
 			v.Value = p.value

@@ -217,7 +217,8 @@ func (x *Outboxes) forgetHook(h *Hook) {
 	delete(x.dirty, h)
 	x.entry.Delete(hookKey(h.namespace, h.name))
 	at, _ := x.hookAt(h.namespace, h.name)
-	if x.hooks[h.namespace] = slices.Delete(x.hooks[h.namespace], at, at+1); len(x.hooks[h.namespace]) == 0 {
+	x.hooks[h.namespace] = slices.Delete(x.hooks[h.namespace], at, at+1)
+	if len(x.hooks[h.namespace]) == 0 {
 		delete(x.hooks, h.namespace)
 	}
 }

@@ -75,7 +75,8 @@ func (t *Table) change(namespace string, change func(*Usage)) {
 		u = &Usage{}
 		t.of[namespace] = u
 	}
-	if change(u); *u == t.none {
+	change(u)
+	if *u == t.none {
 		delete(t.of, namespace)
 	}
 }

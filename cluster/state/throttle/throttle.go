@@ -132,7 +132,8 @@ func (x *Keys) Sweep() {
 		x.entry.Spend()
 		due.Remove(h)
 		delete(x.known, h.namespace+"\x00"+h.key)
-		if x.of[h.namespace]--; x.of[h.namespace] == 0 {
+		x.of[h.namespace]--
+		if x.of[h.namespace] == 0 {
 			delete(x.of, h.namespace)
 		}
 		x.entry.Delete(keys.ByNames(keys.KindThrottle, h.namespace, h.key))

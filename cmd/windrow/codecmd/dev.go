@@ -156,7 +156,8 @@ func (d *devSession) start(ctx context.Context, once bool) (err error) {
 		d.log.start(ctx)
 		defer d.log.work.Wait()
 	}
-	if d.say("the web UI is at %s", d.group.serverOf()); d.group.app.ErrScreen.Terminal && !d.noBrowser {
+	d.say("the web UI is at %s", d.group.serverOf())
+	if d.group.app.ErrScreen.Terminal && !d.noBrowser {
 		cli.OpenBrowser(ctx, d.group.serverOf())
 	}
 	d.repeat(ctx)

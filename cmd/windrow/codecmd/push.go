@@ -249,7 +249,8 @@ func (g *Group) showDryRun(ctx context.Context, client *windrow.Client, m *wire.
 	return g.app.Show(m, func(f *terminal.Fields) {
 		f.Add("Module", what)
 		f.Add("Commit", loader.CommitText(m.Commit))
-		if f.Add("Changes", changeLines(m.Changes)); len(m.Changes) == 0 {
+		f.Add("Changes", changeLines(m.Changes))
+		if len(m.Changes) == 0 {
 			f.Add("Changes", "none in signatures, options, workflows and schedules")
 		}
 	})
@@ -267,7 +268,8 @@ func unfitCalls(ctx context.Context, client *windrow.Client, m *wire.Module, tas
 	checked, unfit, example := 0, 0, ""
 	filter := windrow.TaskFilter{Task: task, States: []string{wire.StatePending, wire.StateRetry, wire.StateDeferred}, PageSize: maxCheckedCalls}
 	for listed, err := range client.Tasks.List(ctx, filter) {
-		if checked++; checked > maxCheckedCalls {
+		checked++
+		if checked > maxCheckedCalls {
 			lines = append(lines, fmt.Sprintf("only the newest %d waiting calls were checked", maxCheckedCalls))
 			break
 		}

@@ -81,7 +81,8 @@ func (g *Group) followEvents(cmd *cobra.Command, c *windrow.Client, filter windr
 		if err := g.printEvent(&e); err != nil {
 			return err
 		}
-		if shown++; shown == limit {
+		shown++
+		if shown == limit {
 			return nil
 		}
 	}

@@ -75,7 +75,8 @@ func TestTerminal_getsNoForeignControlCharacters(t *testing.T) {
 		var b strings.Builder
 		w := Screen{Terminal: true}.Guard(&b)
 		fmt.Fprint(w, text[:cut])
-		if fmt.Fprint(w, text[cut:]); b.String() != want {
+		fmt.Fprint(w, text[cut:])
+		if b.String() != want {
 			t.Errorf("cut after %d bytes: %q", cut, b.String())
 		}
 	}

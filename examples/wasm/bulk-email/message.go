@@ -100,7 +100,8 @@ func summarize(batches []Batch) *Summary {
 				s.Longest = m.Subject
 			}
 			key := strings.ToLower(m.To)
-			if seen[key]++; seen[key] == 2 {
+			seen[key]++
+			if seen[key] == 2 {
 				s.Duplicates = append(s.Duplicates, key)
 			}
 		}

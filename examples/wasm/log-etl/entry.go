@@ -61,16 +61,20 @@ func parseLine(line string) (Entry, string) {
 		return Entry{}, dropTime
 	}
 	e := Entry{Client: addr.Unmap().String(), Time: at.UTC(), Bot: isBot(f.agent)}
-	if e.Method, e.Path, ok = cleanRequest(f.request); !ok {
+	e.Method, e.Path, ok = cleanRequest(f.request)
+	if !ok {
 		return Entry{}, dropRequest
 	}
-	if e.Status, err = strconv.Atoi(f.status); err != nil || e.Status < 100 || e.Status > 599 {
+	e.Status, err = strconv.Atoi(f.status)
+	if err != nil || e.Status < 100 || e.Status > 599 {
 		return Entry{}, dropStatus
 	}
-	if e.Bytes, ok = parseBytes(f.bytes); !ok {
+	e.Bytes, ok = parseBytes(f.bytes)
+	if !ok {
 		return Entry{}, dropBytes
 	}
-	if e.Micros, ok = parseSeconds(f.seconds); !ok {
+	e.Micros, ok = parseSeconds(f.seconds)
+	if !ok {
 		return Entry{}, dropDuration
 	}
 	return e, ""
@@ -88,22 +92,27 @@ func splitFields(line string) (fields, bool) {
 		return f, false
 	}
 	f.client, _, _ = strings.Cut(head, " ")
-	if f.time, rest, ok = strings.Cut(rest, `] "`); !ok {
+	f.time, rest, ok = strings.Cut(rest, `] "`)
+	if !ok {
 		return f, false
 	}
-	if f.request, rest, ok = cutQuoted(rest); !ok {
+	f.request, rest, ok = cutQuoted(rest)
+	if !ok {
 		return f, false
 	}
-	if f.status, rest, ok = strings.Cut(strings.TrimPrefix(rest, " "), " "); !ok {
+	f.status, rest, ok = strings.Cut(strings.TrimPrefix(rest, " "), " ")
+	if !ok {
 		return f, false
 	}
-	if f.bytes, rest, ok = strings.Cut(rest, ` "`); !ok {
+	f.bytes, rest, ok = strings.Cut(rest, ` "`)
+	if !ok {
 		return f, false
 	}
 	if _, rest, ok = cutQuoted(rest); !ok { // the referrer, which is not used
 		return f, false
 	}
-	if f.agent, rest, ok = cutQuoted(strings.TrimPrefix(rest, ` "`)); !ok {
+	f.agent, rest, ok = cutQuoted(strings.TrimPrefix(rest, ` "`))
+	if !ok {
 		return f, false
 	}
 	f.seconds = strings.TrimSpace(rest)

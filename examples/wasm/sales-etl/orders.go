@@ -86,7 +86,8 @@ func parseOrder(f []string) (Order, error) {
 		return o, fmt.Errorf("%q is written in another way", o.Item)
 	}
 	var err error
-	if o.Quantity, err = strconv.Atoi(f[4]); err != nil || o.Quantity < 1 {
+	o.Quantity, err = strconv.Atoi(f[4])
+	if err != nil || o.Quantity < 1 {
 		return o, fmt.Errorf("%q is not a quantity", f[4])
 	}
 	price, err := strconv.ParseFloat(f[5], 64)

@@ -32,7 +32,8 @@ func newChunkReader(body io.ReadCloser) io.ReadCloser {
 // Read implements io.Reader.
 func (c *chunkReader) Read(p []byte) (int, error) {
 	if c.err == nil && c.left == 0 {
-		if c.left, c.err = c.next(); errors.Is(c.err, io.ErrUnexpectedEOF) {
+		c.left, c.err = c.next()
+		if errors.Is(c.err, io.ErrUnexpectedEOF) {
 			c.err = errChunks
 		}
 	}
@@ -50,7 +51,8 @@ func (c *chunkReader) Read(p []byte) (int, error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errChunks
 	}
-	if c.err = err; err != nil {
+	c.err = err
+	if err != nil {
 		return 0, err // the system must not receive the whole content of a wrong body
 	}
 	return n, nil

@@ -118,7 +118,8 @@ func (s *session) payload(out *http.Request, service string) (payload string, er
 		out.Header.Set(payloadHeader, payload)
 		return payload, nil
 	}
-	if payload = hash(nil); out.Body != nil {
+	payload = hash(nil)
+	if out.Body != nil {
 		payload, err = s.hashBody(out)
 	}
 	if err != nil || claimed == "" {
@@ -223,7 +224,8 @@ func decodeBody(out *http.Request) error {
 	}
 	var encodings []string
 	for encoding := range strings.SplitSeq(out.Header.Get("Content-Encoding"), ",") {
-		if encoding = strings.TrimSpace(encoding); encoding != "" && encoding != "aws-chunked" {
+		encoding = strings.TrimSpace(encoding)
+		if encoding != "" && encoding != "aws-chunked" {
 			encodings = append(encodings, encoding)
 		}
 	}

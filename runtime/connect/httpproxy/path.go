@@ -74,7 +74,8 @@ func decodeLeniently(path string) string {
 	var out strings.Builder
 	for {
 		before, rest, found := strings.Cut(path, "%")
-		if out.WriteString(before); !found {
+		out.WriteString(before)
+		if !found {
 			return out.String()
 		}
 		digits := rest

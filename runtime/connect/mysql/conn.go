@@ -98,7 +98,8 @@ func (c *conn) ready(ctx context.Context, want options) error {
 		return err
 	}
 	var err error
-	if c.identity, c.place, err = c.identify(nil); err == nil {
+	c.identity, c.place, err = c.identify(nil)
+	if err == nil {
 		c.login = &want
 	}
 	return err

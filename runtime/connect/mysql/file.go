@@ -45,7 +45,8 @@ func (s *fileRequests) Read(p []byte) (int, error) {
 		if s.left == 0 {
 			s.last.Store(nil)
 			copied := copy(s.header[s.filled:], b)
-			if b, s.filled = b[copied:], s.filled+copied; s.filled == headerBytes {
+			b, s.filled = b[copied:], s.filled+copied
+			if s.filled == headerBytes {
 				s.filled, s.left = 0, s.header.length()
 			}
 			continue

@@ -118,7 +118,8 @@ func testSwitches(t *testing.T, s *testservice.Server) {
 	}
 	const seed = "SET rand_seed1 = 1, rand_seed2 = 2"
 	known := once(t, p, s, seed, "SELECT RAND()")
-	if once(t, p, s, seed); once(t, p, s, "SELECT RAND()") == known {
+	once(t, p, s, seed)
+	if once(t, p, s, "SELECT RAND()") == known {
 		t.Error("the seed of a task counts in the next one")
 	}
 }

@@ -132,7 +132,8 @@ func (p *Pool[C]) Get(ctx context.Context, to *connect.Target) (lease *Lease[C],
 	l := &Lease[C]{pool: p, group: g, to: g.to}
 	l.to.Attempt, l.to.Module, l.to.Parameters = to.Attempt, to.Module, to.Parameters
 	p.uses(userOf(to), 1)
-	if l.kept = p.reuse(ctx, l); l.kept {
+	l.kept = p.reuse(ctx, l)
+	if l.kept {
 		return l, nil
 	}
 	l.opened = time.Now()

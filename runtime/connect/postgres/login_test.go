@@ -25,7 +25,8 @@ func TestLoginParameters(t *testing.T) {
 		to := &connect.Target{Name: "warehouse", Schema: "sales", Login: "etl", Extra: map[string]json.RawMessage{"options": json.RawMessage(`"-c a=1"`)}}
 		var got texts
 		var err error
-		if to.Parameters, err = forwardedParameters(to, test.asked); err == nil {
+		to.Parameters, err = forwardedParameters(to, test.asked)
+		if err == nil {
 			got, err = loginParameters(to)
 		}
 		if (err == nil) != (test.want != nil) || !maps.Equal(got, test.want) {

@@ -41,7 +41,8 @@ func (e *Exact) With(secrets ...string) (*Exact, error) {
 		if len(secret) < least || slices.Contains(more.secrets, secret) {
 			continue
 		}
-		if more.add(secret); len(more.secrets) > maxSecrets || more.size > maxSize {
+		more.add(secret)
+		if len(more.secrets) > maxSecrets || more.size > maxSize {
 			return e, ErrTooMany
 		}
 	}
@@ -87,7 +88,8 @@ func base64Words(b []byte) iter.Seq[[]byte] {
 			if end > start && !yield(b[start:end]) {
 				return
 			}
-			if end++; end < len(b) && b[end-1] == '\\' && (b[end] == 'n' || b[end] == 'r' || b[end] == 't') {
+			end++
+			if end < len(b) && b[end-1] == '\\' && (b[end] == 'n' || b[end] == 'r' || b[end] == 't') {
 				end++
 			}
 		}

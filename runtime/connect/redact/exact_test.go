@@ -90,7 +90,8 @@ func FuzzSecrets(f *testing.F) {
 	f.Add("-----BEGIN K-----\nMC4CAQAwBQYDK2VwBCIEIHs3\n-----END K-----", "", uint16(3))
 	f.Add("<\x01/'ä? \n", "a", uint16(7000))
 	f.Fuzz(func(t *testing.T, secret, around string, repeat uint16) {
-		if secret = strings.Repeat(secret, min(int(repeat)+1, 64<<10/(len(secret)+1))); len(secret) < least {
+		secret = strings.Repeat(secret, min(int(repeat)+1, 64<<10/(len(secret)+1)))
+		if len(secret) < least {
 			return
 		}
 		text := []byte(around + secret + around)

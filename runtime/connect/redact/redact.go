@@ -50,7 +50,8 @@ func New(secrets ...string) *Redactor {
 		}
 		// A stream passes on each line at once, so the lines of a key must be found alone.
 		for line := range strings.FieldsFuncSeq(secret, func(c rune) bool { return strings.ContainsRune(lineEnds, c) }) {
-			if line = strings.TrimSpace(line); lines < maxLines && len(line) >= leastLine && !strings.Contains(line, " ") && r.add(line) {
+			line = strings.TrimSpace(line)
+			if lines < maxLines && len(line) >= leastLine && !strings.Contains(line, " ") && r.add(line) {
 				lines++
 			}
 		}

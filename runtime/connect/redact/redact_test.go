@@ -112,7 +112,8 @@ func TestReader_piecesShowNothing(t *testing.T) {
 			}
 			for r := read(io.NopCloser(io.MultiReader(parts...))); ; {
 				n, err := r.Read(make([]byte, 1000))
-				if all = append(all, n); err != nil {
+				all = append(all, n)
+				if err != nil {
 					return all
 				}
 			}

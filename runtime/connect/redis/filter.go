@@ -60,10 +60,12 @@ func (f *filter) command() error {
 		if err != nil {
 			return err
 		}
-		if held += len(arg) + 32; held > maxHeld {
+		held += len(arg) + 32
+		if held > maxHeld {
 			return errMalformed
 		}
-		if args = append(args, arg); key == "SCRIPT" && wordOf(args[1]) == "LOAD" {
+		args = append(args, arg)
+		if key == "SCRIPT" && wordOf(args[1]) == "LOAD" {
 			rule = nil // a script can have any size
 		}
 	}

@@ -111,7 +111,8 @@ func (s *session) chooseFirst() (databases []string) {
 	}
 	for _, to := range append([]*connect.Target{s.to}, s.to.Others...) {
 		if database, err := databaseOf(to); err == nil {
-			if databases = append(databases, database); database == "0" {
+			databases = append(databases, database)
+			if database == "0" {
 				s.to = to
 			}
 		}

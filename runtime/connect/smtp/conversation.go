@@ -302,7 +302,8 @@ func copyLine(to *bufio.Writer, from *bufio.Reader) (proper bool, err error) {
 		}
 		_, _ = to.Write(part[:end])
 		_, _ = to.WriteString("\r\n")
-		if proper = part[end] == '\r' && part[end+1] == '\n'; proper {
+		proper = part[end] == '\r' && part[end+1] == '\n'
+		if proper {
 			end++
 		}
 		_, _ = from.Discard(end + 1)

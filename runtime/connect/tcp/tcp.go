@@ -171,7 +171,8 @@ type dialing struct {
 func (d *dialing) Serve(ctx context.Context, guest net.Conn) error {
 	defer d.cancel()
 	defer context.AfterFunc(ctx, d.cancel)()
-	if <-d.done; d.err != nil {
+	<-d.done
+	if d.err != nil {
 		connect.Reset(guest)
 		return d.err
 	}

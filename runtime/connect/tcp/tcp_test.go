@@ -171,7 +171,8 @@ func fetch(t *testing.T, guard *egress.Guard, host string, port int, askTLS stri
 	began := time.Now()
 	s, err := OpenPublic(t.Context(), guard, host, port)
 	if d, ok := s.(*dialing); ok && time.Since(began) >= connect.DownWithin { // on a busy machine, the error can come later
-		if <-d.done; d.err != nil {
+		<-d.done
+		if d.err != nil {
 			d.cancel()
 			err = connect.ExplainPublic(host, d.err)
 		}

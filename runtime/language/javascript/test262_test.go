@@ -102,7 +102,8 @@ func TestTest262(t *testing.T) {
 		if err != nil || entry.IsDir() || !strings.HasSuffix(path, ".js") || strings.Contains(path, "_FIXTURE") {
 			return err
 		}
-		if n++; n%sample262 != 0 {
+		n++
+		if n%sample262 != 0 {
 			return nil
 		}
 		test, err := read262(path)

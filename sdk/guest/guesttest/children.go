@@ -80,7 +80,8 @@ func resume(name string, value any) Option {
 }
 
 func (h *host) wait(arg []byte) ([]byte, error) {
-	if h.call["resume"] = nil; len(h.resumes) > 0 {
+	h.call["resume"] = nil
+	if len(h.resumes) > 0 {
 		h.call["resume"], h.resumes = h.resumes[0], h.resumes[1:]
 	} else if !bytes.Contains(arg, []byte(`"after":`)) {
 		return nil, fmt.Errorf("nothing in this test ends the wait %s: pass guesttest.Ended or guesttest.Signal", arg)
@@ -106,7 +107,8 @@ func (h *host) conclude(op int32, arg []byte) ([]byte, error) {
 	if op != guest.OpOutput && !h.warned && h.over() {
 		return nil, guest.ErrSoftTimeout
 	}
-	if h.asked += len(arg) + 64; op != guest.OpOutput && h.asked > maxAsks {
+	h.asked += len(arg) + 64
+	if op != guest.OpOutput && h.asked > maxAsks {
 		return nil, guest.ErrTooLarge
 	}
 	switch op {
@@ -140,7 +142,8 @@ func (h *host) pause(arg []byte) error {
 	w := &Waiting{State: asked.State, Runs: asked.Wait}
 	if asked.After != "" {
 		var err error
-		if w.After, err = time.ParseDuration(asked.After); err != nil || w.After < 0 {
+		w.After, err = time.ParseDuration(asked.After)
+		if err != nil || w.After < 0 {
 			return &guest.HostError{Code: abi.CodeArgument, Message: "after must be a duration"}
 		}
 	}

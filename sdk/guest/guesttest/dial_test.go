@@ -72,10 +72,12 @@ func TestDial(t *testing.T) {
 	if got := guesttest.Output[string](t, a); got != "Hello, Ada, Hello, Ada" {
 		t.Error(got)
 	}
-	if a = guesttest.Run(t, "patience", "", systems); !guesttest.Output[bool](t, a) {
+	a = guesttest.Run(t, "patience", "", systems)
+	if !guesttest.Output[bool](t, a) {
 		t.Error("the connection has no deadline, or can be used after Close")
 	}
-	if a = guesttest.Run(t, "greet", "Ada", guesttest.Dial(nil)); a.Failure == nil || !strings.Contains(a.Failure.Message, "guesttest.Dial") {
+	a = guesttest.Run(t, "greet", "Ada", guesttest.Dial(nil))
+	if a.Failure == nil || !strings.Contains(a.Failure.Message, "guesttest.Dial") {
 		t.Errorf("%+v", a.Failure)
 	}
 }
@@ -117,7 +119,8 @@ func TestHTTPAndKept(t *testing.T) {
 	if !a.FailedWith("http_status") {
 		t.Errorf("%+v", a.Failure)
 	}
-	if a = guesttest.Run(t, "order", "tea", guesttest.HTTP(nil)); a.Failure == nil || !strings.Contains(a.Failure.Message, "no connection") {
+	a = guesttest.Run(t, "order", "tea", guesttest.HTTP(nil))
+	if a.Failure == nil || !strings.Contains(a.Failure.Message, "no connection") {
 		t.Errorf("%+v", a.Failure)
 	}
 	if got := guesttest.Manifest(t).Task("order").Capabilities; len(got) != 1 || got[0] != "connection:shop" {

@@ -28,10 +28,12 @@ func TestWaits_endInTheOrderOfTheOptions(t *testing.T) {
 	if got := guesttest.Output[string](t, a); got != "true 7 true true 4" {
 		t.Error(got)
 	}
-	if a = guesttest.Run(t, "waits", nil, guesttest.Revoked()); !a.FailedWith("cancelled") {
+	a = guesttest.Run(t, "waits", nil, guesttest.Revoked())
+	if !a.FailedWith("cancelled") {
 		t.Errorf("after a revoke: %+v", a.Failure)
 	}
-	if a = guesttest.Run(t, "waits", nil); !a.FailedWith("invalid_wait") {
+	a = guesttest.Run(t, "waits", nil)
+	if !a.FailedWith("invalid_wait") {
 		t.Errorf("without an end: %+v", a.Failure)
 	}
 }

@@ -82,7 +82,8 @@ func (s *Schema) fillObject(out, text []byte) []byte {
 		if have[i] || p.Schema.Default == nil {
 			continue
 		}
-		if members++; members > 1 {
+		members++
+		if members > 1 {
 			out = append(out, ',')
 		}
 		name, _ := encode(p.Name) // encoding a string never fails

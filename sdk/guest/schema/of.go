@@ -96,7 +96,8 @@ func (b *builder) name(t reflect.Type) {
 		return
 	}
 	name := t.Name()
-	if b.names[name]++; b.names[name] > 1 {
+	b.names[name]++
+	if b.names[name] > 1 {
 		name += strconv.Itoa(b.names[name])
 	}
 	b.named[t] = name

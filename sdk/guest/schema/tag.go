@@ -26,7 +26,8 @@ func parseTag(tag string) ([]setting, error) {
 		}
 		s.key = strings.TrimSpace(rest[:end])
 		s.bare = end == len(rest) || rest[end] == ','
-		if rest = rest[end:]; !s.bare {
+		rest = rest[end:]
+		if !s.bare {
 			var err error
 			if s.value, rest, err = parseValue(rest[1:]); err != nil {
 				return nil, err

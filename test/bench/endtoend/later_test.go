@@ -181,7 +181,8 @@ func (n *node) tasks(queue string, show func(*wire.Task)) error {
 		for i := range page.Items {
 			show(&page.Items[i])
 		}
-		if cursor = page.NextCursor; cursor == "" {
+		cursor = page.NextCursor
+		if cursor == "" {
 			return nil
 		}
 	}

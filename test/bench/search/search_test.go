@@ -121,7 +121,8 @@ func (b *bench) page(ctx context.Context, query url.Values) (page wire.List[wire
 func (b *bench) search(ctx context.Context, text string) (found int, err error) {
 	for cursor := b.cursor; ; {
 		page, err := b.page(ctx, url.Values{"q": {text}, "cursor": {cursor}})
-		if found, cursor = found+len(page.Items), page.NextCursor; err != nil || cursor == "" {
+		found, cursor = found+len(page.Items), page.NextCursor
+		if err != nil || cursor == "" {
 			return found, err
 		}
 	}

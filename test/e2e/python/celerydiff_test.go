@@ -67,7 +67,8 @@ func TestCelery_answersAsARealWorker(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), "python3", "compare.py")
 			cmd.Dir, cmd.Env = folder, append(pythonEnv(t, installNative(t, cache, append(requirements, "redis", "packaging"))), native...)
 			out, err := cmd.CombinedOutput()
-			if t.Logf("%s", out); err != nil {
+			t.Logf("%s", out)
+			if err != nil {
 				t.Error(err)
 			}
 		})

@@ -169,7 +169,8 @@ func (h *harness) groups(only results) iter.Seq[[]string] {
 func (h *harness) connect(t *testing.T, how way, connections map[string]wire.ConnectionSettings, report int) {
 	all := map[string]wire.ConnectionSettings{"report": {Type: "tcp", Host: "127.0.0.1", Port: uint32(report)}}
 	for name, settings := range connections {
-		if all[name] = settings; how == overTCP && settings.Port != 0 {
+		all[name] = settings
+		if how == overTCP && settings.Port != 0 {
 			all[name] = wire.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: settings.Port}
 		}
 	}

@@ -32,7 +32,8 @@ func (n *Node) Assign(t testing.TB, id queue.ID) *Assignment {
 		}
 		a.session = a.do(&command.OpenSession{Worker: "test-" + id.String(), Queues: []string{v.Spec.Queue}, Namespaces: []string{v.Spec.Namespace}}).Session
 		a.do(&command.SetLimit{Session: a.session, Seq: 1, Running: 1000})
-		if v, _ = n.Server().Machine().Task(id); v.State == queue.Received {
+		v, _ = n.Server().Machine().Task(id)
+		if v.State == queue.Received {
 			a.fence = v.Fence
 			return a
 		}

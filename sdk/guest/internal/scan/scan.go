@@ -37,7 +37,8 @@ func member(object []byte, i int) (name string, of []byte, next int) {
 	i = space(object, space(object, end)+1) // the colon
 	end = value(object, i)
 	of = object[i:end]
-	if next = space(object, end); next < len(object) && object[next] == ',' {
+	next = space(object, end)
+	if next < len(object) && object[next] == ',' {
 		next = space(object, next+1)
 	}
 	return name, of, next
@@ -57,7 +58,8 @@ func Elements(list []byte) iter.Seq2[int, []byte] {
 			if !yield(n, list[i:end]) {
 				return
 			}
-			if i = space(list, end); i < len(list) && list[i] == ',' {
+			i = space(list, end)
+			if i < len(list) && list[i] == ',' {
 				i = space(list, i+1)
 			}
 		}
@@ -140,7 +142,8 @@ func nest(b []byte, i int) int {
 		case '{', '[':
 			depth++
 		case '}', ']':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		}

@@ -163,7 +163,8 @@ func (c *conn) Write(p []byte) (sent int, err error) {
 			return sent, c.fail("write", err)
 		}
 		n := int(binary.LittleEndian.Uint32(answer))
-		if sent += n; n == len(piece) {
+		sent += n
+		if n == len(piece) {
 			continue
 		}
 		if pause := wait.yield(limit); pause > 0 {
