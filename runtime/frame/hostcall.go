@@ -42,7 +42,7 @@ func (q *HostCall) Append(b []byte) []byte {
 	return appendBytes(b, q.Data)
 }
 
-func decodeQuestion(d *decoder) *HostCall {
+func decodeHostCall(d *decoder) *HostCall {
 	q := &HostCall{Seq: d.uint("question seq")}
 	op := d.int("operation")
 	if op > 1<<31-1 {

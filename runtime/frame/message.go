@@ -192,7 +192,7 @@ func DecodeMessages(b []byte) ([]Message, error) {
 		case answerProgress:
 			out = append(out, Message{Progress: decodeChunk(&d, MaxProgress)})
 		case answerQuestion:
-			out = append(out, Message{HostCall: decodeQuestion(&d)})
+			out = append(out, Message{HostCall: decodeHostCall(&d)})
 		default:
 			d.fail("unknown answer")
 		}

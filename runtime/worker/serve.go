@@ -157,7 +157,7 @@ func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 		}
 		now := time.Now()
 		w.mu.Lock()
-		due := now.Sub(last) >= beatEvery || t.hasUnreportedStart() || now.Sub(last) >= progressEvery && t.unheard()
+		due := now.Sub(last) >= beatEvery || t.hasUnreportedStart() || now.Sub(last) >= progressEvery && t.hasUnreportedProgress()
 		b := workerproto.Heartbeat{Seq: l.seq.Load()}
 		if due {
 			b.Begun = t.running()

@@ -246,8 +246,8 @@ func (w *Worker) progressed(j *job, attempt uint32, b []byte) {
 	j.progress, j.unreported = compact.Bytes(), true
 }
 
-// unheard reports whether there is progress that no heartbeat has carried.
-func (t *session) unheard() bool {
+// hasUnreportedProgress reports whether there is progress that no heartbeat has carried.
+func (t *session) hasUnreportedProgress() bool {
 	if t.handed == 0 {
 		return false
 	}
