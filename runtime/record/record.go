@@ -21,15 +21,15 @@ type Continuation struct {
 	Snapshot, Frames []byte
 	// Log has the host's answers since the snapshot, or since the start. It is compressed; see Log.Start.
 	Log []byte
-	// HostState is the function's state outside the guest's memory, such as the state of its streams.
-	HostState []byte
+	// ExternalState is the function's state outside the guest's memory, such as the state of its streams.
+	ExternalState []byte
 	// CommitMarkers says where the log continues in PostgreSQL.
 	CommitMarkers []byte
 }
 
 // parts returns the parts by their numbers.
 func (r *Continuation) parts() []*[]byte {
-	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.HostState, &r.CommitMarkers}
+	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.ExternalState, &r.CommitMarkers}
 }
 
 // Append encodes the record. Another one can follow, whose parts then replace those of the first.

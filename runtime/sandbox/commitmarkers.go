@@ -13,8 +13,8 @@ import (
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
-// hostState is the part of a durable function's state that is not in the guest's memory. Records and commit markers store it as JSON.
-type hostState struct {
+// externalState is the part of a durable function's state that is not in the guest's memory. Records and commit markers store it as JSON.
+type externalState struct {
 	Sessions map[uint32]*session.Session `json:"sessions,omitempty"`
 	// Reads has the keys and versions that it has read of the key-value state.
 	Reads []queue.StateChange `json:"reads,omitempty"`
@@ -24,9 +24,9 @@ type hostState struct {
 	Checksum int64               `json:"checksum,omitempty"`
 }
 
-// hostStateAtWait returns that state at a wait, or nil if there is none.
-func hostStateAtWait(r *runner) []byte {
-	o := hostState{Sessions: r.streams.sessions, Reads: r.host.requests.state.versions(false)}
+// externalStateAtWait returns that state at a wait, or nil if there is none.
+func externalStateAtWait(r *runner) []byte {
+	o := externalState{Sessions: r.streams.sessions, Reads: r.host.requests.state.versions(false)}
 	if len(o.Sessions)+len(o.Reads) == 0 {
 		return nil
 	}
@@ -34,9 +34,9 @@ func hostStateAtWait(r *runner) []byte {
 	return b
 }
 
-// restoreHostState gives an attempt that state, and returns its checksum.
-func restoreHostState(r *runner, b []byte) (checksum int64, err error) {
-	var o hostState
+// restoreExternalState gives an attempt that state, and returns its checksum.
+func restoreExternalState(r *runner, b []byte) (checksum int64, err error) {
+	var o externalState
 	if json.Unmarshal(b, &o) != nil {
 		return 0, record.ErrDamaged
 	}
@@ -65,7 +65,7 @@ func (m *commitMarkers) stop(cause error) { m.r.continuation.retry("exactly_once
 
 // begin adds the markers of earlier attempts to the log, and restores the state outside of the guest.
 func (m *commitMarkers) begin(from *record.Continuation) (err error) {
-	r, log, state := m.r, &m.r.continuation.log, from.HostState
+	r, log, state := m.r, &m.r.continuation.log, from.ExternalState
 	m.from = log.Len()
 	if from.CommitMarkers != nil && !r.attempt.Inspect {
 		list, err := m.Recover(from.CommitMarkers, &streamConn{r: r, n: 1})
@@ -80,7 +80,7 @@ func (m *commitMarkers) begin(from *record.Continuation) (err error) {
 	}
 	m.to = log.Len()
 	if state != nil {
-		m.checksum, err = restoreHostState(r, state)
+		m.checksum, err = restoreExternalState(r, state)
 	}
 	return err
 }
@@ -126,7 +126,7 @@ func (m *commitMarkers) Progress() ([]byte, error) {
 		return nil, fmt.Errorf("a task can receive %d MiB between a wait and a commit: call sleep(0) before the transaction", record.MaxLog>>20)
 	}
 	requests := &r.host.requests
-	o := hostState{
+	o := externalState{
 		Sessions: map[uint32]*session.Session{},
 		Reads:    requests.state.versions(true),
 		Children: requests.children,

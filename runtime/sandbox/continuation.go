@@ -360,9 +360,9 @@ func (c *continuation) finish(res *frame.Result) {
 		return
 	}
 	if c.log.Complete() {
-		c.record.Log, c.record.HostState, c.record.CommitMarkers = c.log.Compressed(), nil, nil
+		c.record.Log, c.record.ExternalState, c.record.CommitMarkers = c.log.Compressed(), nil, nil
 		if waits {
-			c.record.HostState = hostStateAtWait(c.r)
+			c.record.ExternalState = externalStateAtWait(c.r)
 		}
 		if b := c.record.Append(nil); len(b) <= frame.MaxRecord {
 			res.Record = b
