@@ -59,7 +59,7 @@ func (f forgetful) FollowEvents(ctx context.Context, after string, fn func(*stre
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	b, other := start(t, func(c *api.Config) { c.Backends.Streams = forgetful{c.Backends.Streams} }), start(t)
-	after := "/v1/events?after=" + b.node.Backends().Streams.NewestEvent()
+	after := "/v1/events?after=" + b.node.Instance().Backends().Streams.NewestEvent()
 	one := b.submit(`{"task":"etl.main","queue":"q"}`)
 	other.submit(`{"task":"etl.main","queue":"q"}`)
 	b.submit(`{"task":"etl.load","queue":"r"}`)

@@ -76,7 +76,7 @@ func opened(t *testing.T, b *bench, name string) string {
 	if body.Sealed == "" {
 		return ""
 	}
-	secrets, err := b.node.Backends().Settings.Unseal(body.Sealed, command.KindConnection, b.ns, name, body.Target())
+	secrets, err := b.node.Instance().Backends().Settings.Unseal(body.Sealed, command.KindConnection, b.ns, name, body.Target())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,8 @@ func measure(ctx context.Context, n *testnode.Node, tasks, rounds int, work time
 	}
 	for _, text := range []string{"700004711", "customer_id=700004711", "user47@example.com", "nobody"} {
 		var times []time.Duration
-		found := 0
+		var found int
+		var err error
 		for range 5 {
 			start := time.Now()
 			if found, err = b.search(ctx, text); err != nil {
