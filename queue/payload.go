@@ -45,6 +45,8 @@ type Payload struct {
 	Files       []string
 	// Record is the encoded OpaqueRecord from which the function continues, or nil. It is stored elsewhere.
 	Record []byte
+	// Overrides names the options that the call has set itself. A manual retry keeps them, whatever the defaults are by then.
+	Overrides []string
 }
 
 // UnknownValue stands for an argument that is too expensive to read, or that does not exist yet.

@@ -115,6 +115,9 @@ func TestRetry_equalsANewCall(t *testing.T) {
 	changes := []change{
 		{`"queue":"own"`, `"queue":"a"`, `"queue":"b"`},
 		{`"ignore_result":false`, `"ignore_result":true`, `"ignore_result":true,"priority":1`},
+		{`"ignore_result":false`, ``, `"ignore_result":true`},
+		{`"ack":"late","priority":5`, ``, `"ack":"early","priority":0`},
+		{`"timeout":900`, `"timeout":1000,"soft_timeout":800`, `"timeout":2000,"soft_timeout":800`},
 		{`"timeout":5`, ``, `"timeout":60,"soft_timeout":30`},
 		{`"concurrency_key":"own"`, `"concurrency_key":"a"`, `"concurrency_key":{"key":"b","limit":5}`},
 		{`"labels":{"own":"1"}`, `"labels":{"a":"1","b":"1"}`, `"labels":{"a":"2","own":"2"}`},

@@ -67,19 +67,20 @@ func (b *Batch) changeVersion(r *resolvedCall, version uint32) error {
 	if !oldIsStored || module.Version == old.Version {
 		return nil
 	}
-	was, err := b.defaultCall(&old)
+	was, err := b.defaultCall(&old, r.payload.Overrides)
 	if err != nil {
 		return err
 	}
-	now, err := b.defaultCall(&r.spec)
+	now, err := b.defaultCall(&r.spec, r.payload.Overrides)
 	if err != nil {
 		return err
 	}
 	return r.followDefaults(was, now)
 }
 
-// defaultCall resolves a call of the same task and version that sets no options.
-func (b *Batch) defaultCall(of *queue.Spec) (*resolvedCall, error) {
+// defaultCall resolves a call of the same task and version that sets no options. It ignores the defaults of
+// the overridden options, so that those look unchanged between any two versions.
+func (b *Batch) defaultCall(of *queue.Spec, overrides []string) (*resolvedCall, error) {
 	defaults, err := b.submitter.findTaskDefaults(b.scope, of.Module, of.Task, of.Version)
 	if err != nil {
 		return nil, err
@@ -92,6 +93,7 @@ func (b *Batch) defaultCall(of *queue.Spec) (*resolvedCall, error) {
 		options.ResultTTL = b.queueTTL(cmp.Or(options.Queue, queue.DefaultQueue))
 	}
 	options.Expires = nil
+	options.Unset(overrides)
 	return resolveOptions(task, &options, defaults, &b.submitter.limits)
 }
 

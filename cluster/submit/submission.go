@@ -124,7 +124,8 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if b.once { // otherwise the call has the defaults of its workflow
 		own += min(len(c.Args)+len(c.Kwargs)+len(c.Input), queue.MaxInline) + len(c.Headers)
 	}
-	if err := b.applyDefaults(ctx, c, known == argsComplete); err != nil {
+	overrides, err := b.applyDefaults(ctx, c, known == argsComplete)
+	if err != nil {
 		return command.Call{}, err
 	}
 	limits := &b.submitter.limits
@@ -145,6 +146,7 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if err != nil {
 		return call, err
 	}
+	p.Overrides = overrides
 	p.Raw, p.Bytes = p.Raw || stdin == "raw", p.Bytes || stdin == "base64"
 	if !b.trace.IsZero() {
 		p.Headers = b.trace.Continue(p.Headers)
@@ -174,31 +176,32 @@ func encodePayload(p *queue.Payload) []byte {
 
 // applyDefaults fills in a call's options: first from the task's defaults, then from the task
 // routes, then from the queue. If complete is set, it checks the arguments against the task's
-// schema.
-func (b *submission) applyDefaults(ctx context.Context, c *wire.Call, complete bool) error {
+// schema. It returns the options that the call overrides.
+func (b *submission) applyDefaults(ctx context.Context, c *wire.Call, complete bool) (overrides []string, err error) {
 	if name, ok := strings.CutPrefix(c.Task, queue.Builtin+"."); ok {
 		if known, err := b.submitter.builtin(ctx, name); err != nil || !known {
 			b.task, b.found = "", taskName{module: queue.Builtin, task: name}
-			return err // the node of a workflow has neither a module nor arguments
+			return nil, err // the node of a workflow has neither a module nor arguments
 		}
 	}
 	if c.Task == "" || c.Task != b.task || c.Version != b.version {
 		if err := b.find(ctx, c); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	mixesInputs := c.Input != nil && (c.Args != nil || c.Kwargs != nil) // payloadOf rejects this
 	if b.defaults != nil && complete && !mixesInputs {
 		if err := b.submitter.checkArguments(ctx, b.defaults, c); err != nil {
-			return err
+			return nil, err
 		}
 	}
+	overrides = c.Overrides(b.defaults.options())
 	b.defaults.apply(c)
 	b.route.apply(c)
 	if c.ResultTTL == nil {
 		c.ResultTTL = b.queueTTL(cmp.Or(c.Queue, queue.DefaultQueue))
 	}
-	return nil
+	return overrides, nil
 }
 
 // find finds the task of a call, with what its module and the task routes set for it.

@@ -23,6 +23,14 @@ type taskDefaults struct {
 	onRetry, onFailure string
 }
 
+// options returns the default options, or nil.
+func (d *taskDefaults) options() *wire.Call {
+	if d == nil {
+		return nil
+	}
+	return d.defaults
+}
+
 // apply fills in the options that a call does not have.
 func (d *taskDefaults) apply(c *wire.Call) {
 	if d != nil && d.defaults != nil {

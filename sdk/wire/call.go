@@ -174,6 +174,42 @@ func (c *Call) Fill(defaults *Call) {
 	}
 }
 
+// Overrides returns the keys of the options of [ScopeTask] that the call sets. It leaves out those that only repeat a
+// value of defaults, which can be nil, and those that Fill merges.
+func (c *Call) Overrides(defaults *Call) (keys []string) {
+	own := reflect.ValueOf(c).Elem()
+	fields := layoutOf(own.Type()).fields
+	for i := range fields {
+		f := &fields[i]
+		if f.Scope != ScopeTask || own.Field(f.Index[0]).IsZero() {
+			continue
+		}
+		merged := f.Key == "labels" || f.Key == "redact"
+		repeated := defaults != nil &&
+			reflect.DeepEqual(own.Field(f.Index[0]).Interface(), reflect.ValueOf(defaults).Elem().Field(f.Index[0]).Interface())
+		if !merged && !repeated {
+			keys = append(keys, f.Key)
+		}
+	}
+	return keys
+}
+
+// Unset clears the options with the given keys, and those that depend on them.
+func (c *Call) Unset(keys []string) {
+	v := reflect.ValueOf(c).Elem()
+	for _, f := range layoutOf(v.Type()).fields {
+		if slices.Contains(keys, f.Key) {
+			v.Field(f.Index[0]).SetZero()
+		}
+	}
+	if slices.Contains(keys, "timeout") {
+		c.SoftTimeout = nil
+	}
+	if c.Pool == "" {
+		c.PoolSlots = nil
+	}
+}
+
 // dropConflictingDefaults takes back the defaults that do not fit what the call has set itself, which is in own.
 func (c *Call) dropConflictingDefaults(own *Call) {
 	timeoutsConflict := c.Timeout != nil && c.SoftTimeout != nil && *c.SoftTimeout >= *c.Timeout
