@@ -3,6 +3,8 @@ package api_test
 import (
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -58,4 +60,34 @@ func TestPreconditions_areNeverIgnored(t *testing.T) {
 		b.do("PUT", "/v1/variables/x", `{"value":1}`, header).problem(400, wire.CodeBadRequest)
 	}
 	b.do("PUT", "/v1/routes", `{"routes":[],"version":7}`).problem(409, wire.CodeConflict)
+}
+
+func TestRunNote_acceptsOneOfConcurrentEdits(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	var run wire.Run
+	b.do("PUT", "/v1/workflows/x", `{"tasks":{"load":{"task":"etl.main"}}}`).ok(201, nil)
+	b.do("POST", "/v1/workflows/x/runs", `{"note":"first"}`).ok(202, &run)
+	path := "/v1/runs/" + run.ID
+
+	var accepted atomic.Int32
+	var editors sync.WaitGroup
+	for i := range 10 {
+		editors.Go(func() {
+			if b.do("PUT", path+"/note", fmt.Sprintf(`{"note":"edit %d"}`, i), "If-None-Match: *").status == 204 {
+				accepted.Add(1)
+			}
+		})
+	}
+	editors.Wait()
+	if n := accepted.Load(); n != 1 {
+		t.Errorf("%d edits of the same version were accepted", n)
+	}
+
+	b.do("PUT", path+"/note", `{"note":""}`, `If-Match: "1"`).ok(204, nil)
+	var cleared wire.Run
+	b.do("GET", path, "").ok(200, &cleared)
+	if cleared.Note != "" || cleared.NoteVersion != 2 {
+		t.Errorf("the cleared note is %q in version %d", cleared.Note, cleared.NoteVersion)
+	}
 }

@@ -227,9 +227,10 @@ func (s *RunService) Clear(ctx context.Context, run string, which wire.Clear) (*
 	return exchange[wire.Cleared](ctx, s.client, http.MethodPost, "/runs/"+escape(run)+"/clear", which)
 }
 
-// SetNote replaces the note of a workflow run.
-func (s *RunService) SetNote(ctx context.Context, run, note string) error {
-	_, err := s.client.do(ctx, &request{method: http.MethodPut, path: "/runs/" + escape(run) + "/note", body: jsonBody(wire.RunNote{Note: note})}, nil)
+// SetNote replaces the note of a workflow run. To edit a note that you have read, pass [IfVersion] with the run's NoteVersion.
+func (s *RunService) SetNote(ctx context.Context, run, note string, options ...WriteOption) error {
+	r := &request{method: http.MethodPut, path: "/runs/" + escape(run) + "/note", body: jsonBody(wire.RunNote{Note: note})}
+	_, err := s.client.do(ctx, r.with(options), nil)
 	return err
 }
 

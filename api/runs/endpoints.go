@@ -56,7 +56,9 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Nothing(),
 			Replies: endpoint.Replies(200, "Resumed.", endpoint.Of[wire.Started]()), Codes: []string{wire.CodeNotFound, wire.CodeAlreadyEnded}},
 		{Method: "PUT", Path: "/v1/runs/:id/note", Do: h.putNote, Tag: "runs", Needs: auth.Submit, Summary: "Set the note of a workflow run",
-			About:   "The note is free text for people who look at the run. It replaces the previous note.",
+			About: "The note is free text for people who look at the run. It replaces the previous note. " +
+				"The preconditions refer to the run's note_version.",
+			Query:   endpoint.Preconditions,
 			Traits:  endpoint.Reads | endpoint.Writes | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.RunNote]().WithExample(endpoint.Object{"note": "the supplier had sent last month's file"}),
 			Replies: endpoint.Replies(204, "The note is saved.", nil), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},

@@ -1,30 +1,26 @@
 package runs
 
 import (
-	"strings"
+	"cmp"
+	"fmt"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// noteSeparator separates the text of a stored note from its author. To the state machine, a note
-// is only a text.
-const noteSeparator = "\x00"
-
-// storedNote returns a note as the cluster stores it. An empty note is deleted.
-func storedNote(text, user string) string {
-	if text == "" || user == "" {
-		return text
-	}
-	return text + noteSeparator + user
+// storedNote is the note of a run after its first change. The state machine stores it without reading it.
+type storedNote struct {
+	Text, Author string
+	Version      uint32 // number of changes
 }
 
-// readNote returns the text and the author of a stored note.
-func readNote(stored string) (text, user string) {
-	text, user, _ = strings.Cut(stored, noteSeparator)
-	return text, user
+// readNote decodes a stored note. Its version is 0 if nobody has changed the note since the run's start.
+func readNote(stored string) storedNote {
+	note, _ := codec.Decode[storedNote]([]byte(stored)) // fails only if there is none
+	return note
 }
 
 // noteAtStart returns the author of the note with which a run was started.
@@ -41,21 +37,49 @@ func (h *Handlers) putNote(req *endpoint.Request) error {
 	if err := req.Decode(&in); err != nil {
 		return err
 	}
-	switch {
-	case len(in.Note) > submit.MaxNote:
+	if len(in.Note) > submit.MaxNote {
 		return endpoint.FieldError("note", "longer than 4 KiB")
-	case strings.Contains(in.Note, noteSeparator):
-		return endpoint.FieldError("note", "contains a zero character")
 	}
+	for try := range endpoint.ChangeTries {
+		if err := req.Refresh(try); err != nil {
+			return err
+		}
+		change, err := h.nextNote(req, in.Note)
+		if err != nil {
+			return err
+		}
+		r, _, err := req.Propose(change)
+		if r.Code == command.CodeIdempotency { // another request has written this version
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		return req.SendNothing()
+	}
+	return submit.Refuse(wire.CodeConflict, "the note of run %s is being changed by others: try again", req.ID)
+}
+
+// nextNote returns the command that writes the next version of a run's note.
+//
+// The state machine cannot compare versions, because it does not keep finished runs in memory. Instead, the command claims
+// its version with an idempotency key, which lasts much longer than the time between reading the run and applying the command.
+func (h *Handlers) nextNote(req *endpoint.Request, text string) (*command.NoteRun, error) {
 	v, err := h.Find(req.Namespace, req.ID)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if v.Workflow == "" {
-		return submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only workflow runs can have notes", req.ID)
+		return nil, submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only workflow runs can have notes", req.ID)
 	}
-	if _, _, err := req.Propose(&command.NoteRun{ID: req.ID, Text: storedNote(in.Note, req.User())}); err != nil {
-		return err
+	current := readNote(v.Note).Version
+	if err := req.CheckVersion("note", cmp.Or(current, command.NoVersion)); err != nil {
+		return nil, submit.Refuse(wire.CodeConflict, "somebody else has changed the note of run %s: read it again", req.ID)
 	}
-	return req.SendNothing()
+	note := storedNote{Text: text, Version: current + 1}
+	if text != "" {
+		note.Author = req.User()
+	}
+	claim := &command.Idempotency{Route: "note", Key: fmt.Sprint(req.ID, "/", note.Version), Body: submit.NewID(), Brief: true}
+	return &command.NoteRun{Namespace: req.Namespace, ID: req.ID, Note: codec.Encode(&note), Idem: claim}, nil
 }

@@ -282,7 +282,8 @@ func runOfWorkflow(v *workflow.View) wire.WorkflowRunFields {
 		DataIntervalEnd:   m.DataIntervalEnd, StartedAt: endpoint.TimeAt(v.BeganAt), StartedBy: m.StartedBy, Note: m.Note, NoteBy: noteAtStart(&m),
 		Backfill: v.Backfill, Late: v.Late, Events: m.Events, Cleared: len(v.Clears) > 0}
 	if v.Note != "" {
-		r.Note, r.NoteBy = readNote(v.Note)
+		note := readNote(v.Note)
+		r.Note, r.NoteBy, r.NoteVersion = note.Text, note.Author, note.Version
 	}
 	return r
 }

@@ -134,6 +134,8 @@ type RecordAssetEvent struct {
 
 // NoteRun sets the note of a run, which may have ended.
 type NoteRun struct {
-	ID   queue.ID
-	Text string
+	Namespace string
+	ID        queue.ID
+	Note      []byte
+	Idem      *Idempotency // keeps two concurrent changes from replacing the same note
 }

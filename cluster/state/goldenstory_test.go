@@ -331,5 +331,6 @@ func (w *goldenWriter) refusals() {
 	w.attempt(&command.HandBack{Items: []queue.AssignmentRef{{ID: w.id()}}}, &command.RecordDeliveries{Namespace: storySpace, Name: "none"},
 		&command.SaveTaskCheckpoint{ID: w.id()}, &command.ControlSchedule{Namespace: storySpace, Name: "none"},
 		&command.Purge{Namespace: storySpace, Queue: "default", Idem: key}, &command.RecordAssetEvent{Namespace: storySpace, Name: "a", Idem: key},
+		&command.NoteRun{Namespace: storySpace, Idem: key},
 		&command.PutWorkflow{Workflow: command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "none", IfVersion: 9}})
 }

@@ -241,9 +241,8 @@ func (m *Machine) do(c command.Command) command.Result {
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.decisions.answer(c) })
 	case *command.RecordAssetEvent:
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.intake.recordAssetEvent(c) })
-	case *command.NoteRun: // deleted together with the run's records
-		m.entry.Put(keys.DecisionState(c.ID.Run()), []byte(c.Text))
-		return command.Result{}
+	case *command.NoteRun:
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.workflows.setNote(c) })
 	case *command.DeleteFinished:
 		return m.runs.deleteFinished(c)
 	case *command.DismissFailures:

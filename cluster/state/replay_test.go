@@ -167,7 +167,7 @@ func (g *generator) command() command.Command {
 			return &command.DismissFailures{Namespace: g.namespace(), IDs: g.ids[len(g.ids)-1:]}
 		}
 		if len(g.runs) > 0 {
-			return &command.NoteRun{ID: rapid.SampledFrom(g.runs).Draw(g.t, "noted"), Text: "looked at"}
+			return &command.NoteRun{ID: rapid.SampledFrom(g.runs).Draw(g.t, "noted"), Namespace: "default", Note: []byte("looked at")}
 		}
 	case "space":
 		return g.spaceCommand()

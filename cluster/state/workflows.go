@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -192,4 +193,10 @@ func (r *run) workflowView(v *workflow.View) {
 	if f.fault != "" {
 		v.Error = faultOf(f.fault, f.doc)
 	}
+}
+
+// setNote stores the note of a run. It is deleted together with the run's records.
+func (ws *workflows) setNote(c *command.NoteRun) command.Result {
+	ws.entry.Put(keys.DecisionState(c.ID.Run()), c.Note)
+	return command.Result{}
 }

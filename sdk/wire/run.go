@@ -80,11 +80,12 @@ type WorkflowRunFields struct {
 	StartedAt         Time   `json:"started_at,omitzero"`  // when the run left the state queued
 	StartedBy         string `json:"started_by,omitempty"` // who started it manually: a person, or token:NAME
 	Note              string `json:"note,omitempty"`
-	NoteBy            string `json:"note_by,omitempty"`  // the person who wrote the note last, or token:NAME
-	Backfill          string `json:"backfill,omitempty"` // backfill that the run belongs to
-	Late              bool   `json:"late,omitempty"`     // the run has missed its deadline
-	Timezone          string `json:"timezone,omitempty"` // of the workflow's current schedule; the default is UTC
-	Cleared           bool   `json:"cleared,omitempty"`  // steps were retried or marked; if the run had ended, it has started again
+	NoteBy            string `json:"note_by,omitempty"`      // the person who wrote the note last, or token:NAME
+	NoteVersion       uint32 `json:"note_version,omitempty"` // the number of changes of the note
+	Backfill          string `json:"backfill,omitempty"`     // backfill that the run belongs to
+	Late              bool   `json:"late,omitempty"`         // the run has missed its deadline
+	Timezone          string `json:"timezone,omitempty"`     // of the workflow's current schedule; the default is UTC
+	Cleared           bool   `json:"cleared,omitempty"`      // steps were retried or marked; if the run had ended, it has started again
 	// Rejected names the approvals that were rejected. The run can still succeed. Finished runs
 	// of up to 1,000 tasks have it, in lists with ?modules=true.
 	Rejected []string `json:"rejected,omitempty"`

@@ -462,6 +462,8 @@ class Run(_Run, total=False):
     note: str
     note_by: str
     """the person who wrote the note last, or token:NAME"""
+    note_version: int
+    """the number of changes of the note"""
     backfill: str
     """backfill that the run belongs to"""
     late: bool

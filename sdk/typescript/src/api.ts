@@ -1379,6 +1379,8 @@ export interface Run {
   note?: string;
   /** the person who wrote the note last, or token:NAME */
   note_by?: string;
+  /** the number of changes of the note */
+  note_version?: number;
   /** backfill that the run belongs to */
   backfill?: string;
   /** the run has missed its deadline */

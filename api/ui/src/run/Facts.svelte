@@ -1,6 +1,6 @@
 <script>
   import Pencil from '@lucide/svelte/icons/pencil';
-  import { client } from '../base/client.svelte.js';
+  import { ABSENT, client, ifVersion } from '../base/client.svelte.js';
   import Copy from '../base/Copy.svelte';
   import { count, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
@@ -16,13 +16,20 @@
 
   let note = $state('');
   let editing = $state(false);
+  let version = ABSENT; // of the note that is being edited
+
+  function edit() {
+    note = run.note ?? '';
+    version = run.note_version ?? ABSENT;
+    editing = true;
+  }
 
   async function save(event) {
     event.preventDefault();
     try {
       await client.fetch(`runs/${encodeURIComponent(run.id)}/note`, {
         method: 'PUT',
-        headers: { 'Content-Type': 'application/json' },
+        headers: { 'Content-Type': 'application/json', ...ifVersion(version) },
         body: JSON.stringify({ note }),
       });
       await ondone();
@@ -30,6 +37,7 @@
       editing = false;
     } catch (fault) {
       toasts.fail(fault);
+      ondone(); // reads the note that somebody else may have written
     }
   }
 
@@ -103,11 +111,7 @@
           </form>
         {:else}
           {run.note || '–'}{#if run.note_by}<span class="soft">&ensp;by {run.note_by}</span>{/if}
-          <button
-            class="plain icon small"
-            aria-label="Edit the note"
-            onclick={() => ([note, editing] = [run.note ?? '', true])}
-          >
+          <button class="plain icon small" aria-label="Edit the note" onclick={edit}>
             <Pencil size={14} />
           </button>
         {/if}
