@@ -108,6 +108,9 @@ func Environment(references map[string]string) (*host.Environment, error) {
 // StartHost starts a host with one sandbox on this machine. The caller must
 // close it.
 func StartHost() (h *host.Host, closeHost func(), err error) {
+	if !self.Patched() {
+		fmt.Fprintln(os.Stderr, "warning: this binary uses", self.Engine())
+	}
 	program, err := os.Executable()
 	if err != nil {
 		return nil, nil, fmt.Errorf("find this program: %w", err)
