@@ -56,7 +56,7 @@ var _ = guest.Handle("squares", func(ctx *guest.Context, in Squares) ([]int, err
 		}
 		return guest.ResultOf[[]int](r.Runs[0])
 	}
-	var all []canvas.Canvas
+	var all []wire.Canvas
 	later := wire.Duration(time.Duration(in.Countdown) * time.Second)
 	for n := in.From; n < in.To; n++ {
 		c := canvas.S(".square", n)

@@ -19,10 +19,11 @@ const bombSource = `package main
 import (
 	"github.com/windrow-dev/windrow/sdk/canvas"
 	"github.com/windrow-dev/windrow/sdk/guest"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 var _ = guest.Handle("bomb", func(ctx *guest.Context, _ int) (int, error) {
-	var all []canvas.Canvas
+	var all []wire.Canvas
 	for range 100 {
 		all = append(all, canvas.S(".bomb", 1))
 	}

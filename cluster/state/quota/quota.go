@@ -55,10 +55,10 @@ func (t *Table) Add(namespace string, by Amounts) {
 		u.Tasks, u.Bytes = u.Tasks+by.Tasks, u.Bytes+by.Bytes
 		u.ReservedTasks, u.ReservedBytes = u.ReservedTasks+by.ReservedTasks, u.ReservedBytes+by.ReservedBytes
 		u.StateKeys, u.StateBytes = u.StateKeys+by.StateKeys, u.StateBytes+by.StateBytes
-		u.Plans = u.Plans + by.Plans
-		u.Nodes = u.Nodes + by.Nodes
-		u.Meta = u.Meta + by.Meta
-		u.Assets = u.Assets + by.Assets
+		u.Plans += by.Plans
+		u.Nodes += by.Nodes
+		u.Meta += by.Meta
+		u.Assets += by.Assets
 		u.GraphBytes, u.Recorded = u.GraphBytes+by.GraphBytes, u.Recorded+by.Recorded
 		u.Live, u.Blocked, u.Expiring = u.Live+by.Live, u.Blocked+by.Blocked, u.Expiring+by.Expiring
 	})
