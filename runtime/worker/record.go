@@ -33,6 +33,9 @@ const (
 // errNoKey reports that the servers have refused the key.
 var errNoKey = errors.New("the key for the records of functions is not available")
 
+// errNoAnswer reports that no server has answered the request for the key, as while the cluster has no leader.
+var errNoAnswer = errors.New("no server has answered the request for the key of the records")
+
 // recordStore encrypts, stores and loads the records of functions.
 type recordStore struct {
 	cfg  *Config
@@ -59,7 +62,7 @@ func (rs *recordStore) fetchKeys(ctx context.Context, j *job) (recordkey.Ring, e
 	code, data := rs.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: OpRecordKey, Namespace: j.namespace})
 	switch {
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("ask for the key of the records: %w", ctx.Err())
+		return nil, fmt.Errorf("%w: %w", errNoAnswer, ctx.Err())
 	case code != 0 && rs.knownKeys(j) != nil: // the cluster has the keys, so this will pass
 		return nil, fmt.Errorf("ask for the key of the records: %s", data)
 	case code != 0:
@@ -127,10 +130,15 @@ func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.O
 	return r, err
 }
 
-// sealWithRetries is seal for a record that the task needs.
+// sealWithRetries is seal for a record that the task needs. Tries during an outage of the cluster do not count:
+// giving up would make the function repeat its side effects, and the failure could not be reported anyway.
 func (rs *recordStore) sealWithRetries(ctx context.Context, j *job, plain []byte) (*queue.OpaqueRecord, error) {
+	began := time.Now()
 	for try := 1; ; try++ {
 		r, err := rs.seal(ctx, j, plain)
+		for errors.Is(err, errNoAnswer) && ctx.Err() == nil && time.Since(began) < RecordWithin {
+			r, err = rs.seal(ctx, j, plain) // it has waited already
+		}
 		outOfTries := try == recordTries || try >= keyTries && errors.Is(err, errNoKey)
 		permanent := errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil
 		if err == nil || outOfTries || permanent {
