@@ -83,7 +83,9 @@ func (r *Router) forward(ctx context.Context, q *request, unreferenced []string)
 		}
 		failures = append(failures, fmt.Errorf("worker %s: %w", w.Worker, err))
 	}
-	return reply{}, submit.Refuse(wire.CodeBusy, "no worker of namespace %s could run the code, so try again later: %v", q.Namespace, errors.Join(failures...))
+	return reply{}, submit.Refuse(wire.CodeBusy,
+		"no worker of namespace %s could run the code (%v): try again later, and check that servers can reach the --raft-addr of workers",
+		q.Namespace, errors.Join(failures...))
 }
 
 // workersOf returns the workers that accept work of a namespace. Their order is stable, so that the next upload

@@ -19,7 +19,7 @@ import (
 )
 
 // loadLibraries loads the compiled code of the libraries in a directory. The process cannot add
-// code later, so it serves only modules with the same ones.
+// code later.
 func (e *engine) loadLibraries(ctx context.Context, dir string) error {
 	for number := range link.MaxLibraries {
 		outline, err := os.ReadFile(filepath.Join(dir, frame.OfLibrary(number, frame.ModuleFile)))

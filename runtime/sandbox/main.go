@@ -1,8 +1,8 @@
 // Package sandbox runs inside a sandbox process. It runs attempts of one module,
 // in sequence and with fresh state. No other package
 // uses wazero. Package runtime/host starts the process and communicates with it
-// through runtime/frame. The process has no secrets and opens nothing after it has
-// loaded its module. The guest can only access its own memory.
+// through runtime/frame. The process has no credentials of the node, and opens nothing
+// after it has loaded its module. The guest can only access its own memory.
 package sandbox
 
 import (
