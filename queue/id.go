@@ -17,13 +17,31 @@ type ID [16]byte
 // ErrID reports that a text is not an id.
 var ErrID = errors.New("an id is a UUID such as 01890a5d-ac96-774b-bcce-b302099a8057")
 
+// taskBit is set in byte 8 of the ids from NewID, and clear in those from NewRunID. A run owns all ids
+// that share its first 12 bytes, and sandboxes choose the ids of the runs that they start. The bit keeps
+// such a run from claiming tasks that were submitted outside of any run.
+const taskBit = 0x20
+
 // NewID returns a UUIDv7. stamp has the milliseconds since 1970 and, in its lowest 12
-// bits, their fraction or random bits. Of random, 61 bits are used. The highest of the
+// bits, their fraction or random bits. Of random, 60 bits are used. The highest of the
 // last 32 bits is zero, so that a batch can count up from its first id; see Plus.
 func NewID(stamp, random uint64) (id ID) {
 	binary.BigEndian.PutUint64(id[:8], stamp>>12<<16|0x7000|stamp&0xfff)
 	binary.BigEndian.PutUint64(id[8:], random&^(3<<62|1<<31)|2<<62)
+	id[8] |= taskBit
 	return id
+}
+
+// NewRunID is like NewID, but returns the id of a run.
+func NewRunID(stamp, random uint64) ID {
+	id := NewID(stamp, random).Run()
+	id[8] &^= taskBit
+	return id
+}
+
+// IsReservedForRuns reports whether NewRunID can return the id.
+func (id ID) IsReservedForRuns() bool {
+	return id == id.Run() && id.IsTask() && id[8]>>6 == 2 && id[8]&taskBit == 0
 }
 
 // ParseID parses the canonical form of 36 characters, in lower or upper case.

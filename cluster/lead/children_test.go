@@ -25,6 +25,8 @@ type known struct{ *state.Machine }
 
 func (known) CatchUp(context.Context) error { return errors.New("no leader") }
 
+func (known) RunExists(queue.ID) (bool, error) { return false, nil }
+
 func (known) ClientTask(string, string) (queue.View, bool, error) { return queue.View{}, false, nil }
 
 func (known) Put(context.Context, io.Reader, string) (string, int64, error) {

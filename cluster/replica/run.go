@@ -20,6 +20,17 @@ func (r *Replica) Run(namespace string, id queue.ID) (v workflow.View, ok bool, 
 	return v, ok && v.Namespace == namespace, err
 }
 
+// RunExists reports whether any namespace has a run with this id. An expired run counts until its records are deleted.
+func (r *Replica) RunExists(id queue.ID) (exists bool, err error) {
+	err = r.read(func(r reader) error {
+		_, unfinished := r.machine.Run(id)
+		ended, err := r.get(keys.EndedRun(id))
+		exists = unfinished || ended != nil
+		return err
+	})
+	return exists, err
+}
+
 func (r reader) run(id queue.ID) (workflow.View, bool, error) {
 	v, ok, err := r.findRun(id)
 	if ok && err == nil && v.Workflow != "" {

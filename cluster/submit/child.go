@@ -43,9 +43,12 @@ func (s *Submitter) Child(ctx context.Context, parent *queue.View, versions comm
 // Detached checks a canvas that a task starts while it runs, and returns its run, which can have
 // any size. It calls the newest version of the module, so that a task that starts itself again
 // does not stay with an old one. It returns nil if the canvas has ids of tasks that exist and
-// have not ended.
+// have not ended, or if the run exists, as when a worker repeats its request.
 func (s *Submitter) Detached(ctx context.Context, task *queue.View, labels []byte, c *queue.ChildRun) (*Run, error) {
 	r, err := s.childCanvas(ctx, task, nil, labels, c)
+	if errors.Is(err, errRunExists) {
+		return nil, nil //nolint:nilnil // there is nothing to start
+	}
 	if err == nil {
 		r.meta.Starter = &Starter{Module: task.Spec.Module, Task: task.Spec.Task, Version: task.Spec.Version}
 		r.ReuseIDs()
@@ -92,10 +95,29 @@ func (s *Submitter) childCanvas(ctx context.Context, parent *queue.View, version
 		return nil, err
 	}
 	r, err := s.singleCanvas(ctx, scope{namespace: parent.Spec.Namespace, versions: versions}, &canvas)
-	if err == nil {
-		r.ID = c.ID
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	r.ID = c.ID
+	return r, s.checkRunID(c.ID)
+}
+
+var errRunExists = fieldError("id", "a run with this id exists: use a new id")
+
+// checkRunID checks an id that a sandbox has chosen. The state machine knows only unfinished runs,
+// so it would let the new run overwrite the results of an ended one, even in another namespace.
+func (s *Submitter) checkRunID(id queue.ID) error {
+	if !id.IsReservedForRuns() {
+		return fieldError("id", fmt.Sprintf("%s cannot be the id of a new run", id))
+	}
+	exists, err := s.cluster.RunExists(id)
+	if err != nil {
+		return fmt.Errorf("look up run %s: %w", id, err)
+	}
+	if exists {
+		return errRunExists
+	}
+	return nil
 }
 
 // TooLarge returns the error of an attempt whose child runs do not fit one command. They start

@@ -50,7 +50,7 @@ func TestChild(t *testing.T) {
 // A task that starts itself again and again must not stay with an old version of its module.
 func TestDetached_callsNewestVersion(t *testing.T) {
 	_, s := newTestCluster(t)
-	run, err := s.Detached(t.Context(), parent(), nil, &queue.ChildRun{ID: queue.ID{15: 1}, Canvas: []byte(`{"task":".load"}`)})
+	run, err := s.Detached(t.Context(), parent(), nil, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(`{"task":".load"}`)})
 	if err != nil || run.FirstSpec().Module != "etl" || run.FirstSpec().Version != 0 {
 		t.Errorf("%+v, %v", run, err)
 	}
@@ -65,12 +65,12 @@ func TestChild_refusesWrongCanvases(t *testing.T) {
 		`{"task":"etl.load","idempotency_key":"k"}`:  "idempotency_key",
 		`{}`: "task",
 	} {
-		run, failed, err := s.Child(t.Context(), parent(), nil, nil, &queue.ChildRun{Canvas: []byte(canvas)})
+		run, failed, err := s.Child(t.Context(), parent(), nil, nil, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(canvas)})
 		if err != nil || failed == nil || failed.Type != "invalid_canvas" || !strings.Contains(failed.Message, want) || len(run.Part.Nodes) != 0 {
 			t.Errorf("%s: %+v, %v", canvas, failed, err)
 		}
 	}
-	large := &queue.ChildRun{Canvas: []byte(`{"map":{"task":{"task":"etl.main"},"items":[` + many + `]}}`)}
+	large := &queue.ChildRun{ID: NewRunID(), Canvas: []byte(`{"map":{"task":{"task":"etl.main"},"items":[` + many + `]}}`)}
 	if _, failed, err := s.Child(t.Context(), parent(), nil, nil, large); failed == nil || failed.Type != ErrCanvasTooLarge || err != nil {
 		t.Errorf("600 items fit: %+v, %v", failed, err)
 	}
@@ -79,7 +79,7 @@ func TestChild_refusesWrongCanvases(t *testing.T) {
 		labels[fmt.Sprint("l", i)] = "x"
 	}
 	all, _ := json.Marshal(labels)
-	if _, failed, _ := s.Child(t.Context(), parent(), nil, all, &queue.ChildRun{Canvas: []byte(`{"task":"etl.main","labels":{"one":"more"}}`)}); failed == nil {
+	if _, failed, _ := s.Child(t.Context(), parent(), nil, all, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(`{"task":"etl.main","labels":{"one":"more"}}`)}); failed == nil {
 		t.Error("65 labels")
 	}
 }

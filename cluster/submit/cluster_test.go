@@ -38,6 +38,8 @@ func (nowhere) Expire(int64, queue.ID, uint32)     {}
 func (nowhere) ExpireRun(int64, queue.ID, uint32)  {}
 func (*testCluster) CatchUp(context.Context) error { return nil }
 
+func (*testCluster) RunExists(queue.ID) (bool, error) { return false, nil }
+
 func (*testCluster) ClientTask(string, string) (queue.View, bool, error) {
 	return queue.View{}, false, nil
 }

@@ -26,6 +26,8 @@ type Cluster interface {
 	Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool)
 	// ClientTask finds a task by the id that a client chose.
 	ClientTask(namespace, id string) (queue.View, bool, error)
+	// RunExists reports whether any namespace has a run with this id, ended or not.
+	RunExists(id queue.ID) (bool, error)
 	// CatchUp returns once this node has applied everything that was committed before the
 	// call.
 	CatchUp(ctx context.Context) error
@@ -160,19 +162,21 @@ var lastID atomic.Uint64
 
 // NewID returns a new id. Each id of a process is greater than the one before: they contain the
 // time in units of 1/4096 ms, as method 3 of RFC 9562, section 6.2.
-func NewID() queue.ID {
+func NewID() queue.ID { return queue.NewID(nextStamp(), rand.Uint64()) }
+
+// NewRunID returns a new id for a run. Its last four bytes are zero.
+func NewRunID() queue.ID { return queue.NewRunID(nextStamp(), rand.Uint64()) }
+
+func nextStamp() uint64 {
 	now := time.Now().UnixNano()
 	stamp := uint64(now/1e6)<<12 | uint64(now%1e6)*4096/1e6
 	for {
 		last := lastID.Load()
 		if at := max(stamp, last+1); lastID.CompareAndSwap(last, at) {
-			return queue.NewID(at, rand.Uint64())
+			return at
 		}
 	}
 }
-
-// NewRunID returns a new id for a run. Its last four bytes are zero.
-func NewRunID() queue.ID { return NewID().Run() }
 
 // TraceOfRun returns the place in a trace that a run's metadata carry.
 func TraceOfRun(meta []byte) tracing.Context {

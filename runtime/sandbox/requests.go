@@ -168,7 +168,7 @@ func runID(now time.Time) queue.ID {
 	var b [10]byte
 	_, _ = rand.Read(b[:]) // never fails
 	stamp := uint64(now.UnixMilli())<<12 | uint64(binary.BigEndian.Uint16(b[8:])&0xfff)
-	return queue.NewID(stamp, binary.BigEndian.Uint64(b[:8])).Run()
+	return queue.NewRunID(stamp, binary.BigEndian.Uint64(b[:8]))
 }
 
 // text returns all requests as JSON, or nil if there are none.

@@ -521,6 +521,8 @@ func (emptyCluster) Schedule(workflow.ScheduleName) (v workflow.ScheduleView, ok
 	return v, false
 }
 
+func (emptyCluster) RunExists(queue.ID) (bool, error) { return false, nil }
+
 func (emptyCluster) ClientTask(_, _ string) (v queue.View, ok bool, err error) { return v, false, nil }
 
 func (emptyCluster) Namespace(string) (v command.NamespaceView) { return v }
