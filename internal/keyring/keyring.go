@@ -37,13 +37,8 @@ var (
 
 const (
 	keySize = 32
-	// version is the prefix of a secret that is bound to its kind, namespace
-	// and name.
+	// version is the prefix of an encrypted secret, and identifies its format.
 	version = "v1"
-	// versionBound is the prefix of a secret that is also bound to its target
-	// system.
-	versionBound = "v2"
-	names        = 3 // kind, namespace and name
 )
 
 // key is a key of the cluster. It encrypts the keys of secrets.
@@ -212,59 +207,51 @@ func KeyOf(sealed string) string {
 	return ""
 }
 
-// belongs encodes the owner to which a secret is bound.
-func belongs(to []string) []byte {
+// encodeOwner encodes the owner to which a secret is bound.
+func encodeOwner(owner []string) []byte {
 	var b []byte
-	for _, s := range to {
+	for _, s := range owner {
 		b = append(b, fmt.Sprintf("%d:%s;", len(s), s)...)
 	}
 	return b
 }
 
-// Seal encrypts a secret. The names in to identify its owner: kind, namespace
+// Seal encrypts a secret. The names in owner are its kind, namespace
 // and name, and optionally the target system.
-func (k *Keyring) Seal(secret []byte, to ...string) (string, error) {
+func (k *Keyring) Seal(secret []byte, owner ...string) (string, error) {
 	by := k.encrypting()
 	if by == nil {
 		return "", ErrNoKey
 	}
-	own := make([]byte, keySize)
-	_, _ = rand.Read(own) // never fails
-	aad := belongs(to)
-	lid := by.aead.Seal(nil, nil, own, append([]byte("key "), aad...)) //nolint:gosec // it draws its nonce itself
-	text := gcm(own).Seal(nil, nil, secret, aad)                       //nolint:gosec // the same
-	format := version
-	if len(to) > names {
-		format = versionBound
-	}
-	return strings.Join([]string{format, by.id, enc(lid), enc(text)}, "."), nil
+	dataKey := make([]byte, keySize)
+	_, _ = rand.Read(dataKey) // never fails
+	aad := encodeOwner(owner)
+	wrappedKey := by.aead.Seal(nil, nil, dataKey, append([]byte("key "), aad...)) //nolint:gosec // it draws its nonce itself
+	text := gcm(dataKey).Seal(nil, nil, secret, aad)                              //nolint:gosec // the same
+	return strings.Join([]string{version, by.id, enc(wrappedKey), enc(text)}, "."), nil
 }
 
-// Open decrypts a secret. A secret from before secrets were bound to a target
-// system opens for any system.
-func (k *Keyring) Open(sealed string, to ...string) ([]byte, error) {
+// Open decrypts a secret. The names in owner must be exactly those that Seal received.
+func (k *Keyring) Open(sealed string, owner ...string) ([]byte, error) {
 	parts := strings.Split(sealed, ".")
-	if len(parts) != 4 || parts[0] != version && parts[0] != versionBound {
+	if len(parts) != 4 || parts[0] != version {
 		return nil, ErrDamaged
 	}
-	if parts[0] == version && len(to) > names {
-		to = to[:names]
-	}
-	lid, err1 := base64.RawURLEncoding.DecodeString(parts[2])
+	wrappedKey, err1 := base64.RawURLEncoding.DecodeString(parts[2])
 	text, err2 := base64.RawURLEncoding.DecodeString(parts[3])
 	if err1 != nil || err2 != nil {
 		return nil, ErrDamaged
 	}
-	aad := belongs(to)
+	aad := encodeOwner(owner)
 	for _, c := range k.list() {
 		if c.id != parts[1] {
 			continue
 		}
-		own, err := c.aead.Open(nil, nil, lid, append([]byte("key "), aad...))
-		if err != nil || len(own) != keySize {
+		dataKey, err := c.aead.Open(nil, nil, wrappedKey, append([]byte("key "), aad...))
+		if err != nil || len(dataKey) != keySize {
 			return nil, ErrDamaged
 		}
-		secret, err := gcm(own).Open(nil, nil, text, aad)
+		secret, err := gcm(dataKey).Open(nil, nil, text, aad)
 		if err != nil {
 			return nil, ErrDamaged
 		}

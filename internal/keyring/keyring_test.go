@@ -134,7 +134,7 @@ func TestOpen_refusesAnotherSystem(t *testing.T) {
 		t.Fatal(err)
 	}
 	bound, err1 := k.Seal([]byte("secret"), "connection", "default", "github", "https://api.github.com")
-	old, err2 := k.Seal([]byte("secret"), "connection", "default", "github")
+	unbound, err2 := k.Seal([]byte("secret"), "connection", "default", "github")
 	if err := errors.Join(err1, err2); err != nil {
 		t.Fatal(err)
 	}
@@ -145,9 +145,7 @@ func TestOpen_refusesAnotherSystem(t *testing.T) {
 		{"its own", bound, "https://api.github.com", true},
 		{"another", bound, "https://evil.example", false},
 		{"other scheme", bound, "http://api.github.com", false},
-		{"as an old one", "v1" + bound[2:], "https://evil.example", false},
-		{"from before", old, "https://api.github.com", true},
-		{"from before, as a new one", "v2" + old[2:], "https://api.github.com", false},
+		{"sealed without a system", unbound, "https://api.github.com", false},
 	} {
 		got, err := k.Open(c.sealed, "connection", "default", "github", c.system)
 		if (err == nil) != c.opens || c.opens && string(got) != "secret" {
