@@ -86,16 +86,29 @@ func TestDefaultsApply(t *testing.T) {
 	}
 }
 
-// Invalid defaults that an older version has accepted are ignored and logged.
-func TestTaskDefaults_brokenAreIgnored(t *testing.T) {
+// Another node can have accepted what this one would not, because it is newer or has higher limits.
+func TestTaskDefaults_areNeverIgnored(t *testing.T) {
 	t.Parallel()
 	b := start(t)
+	const module = `{"kind":"reactor","tasks":[{"name":"free"},
+		{"name":"schema","params":{"type":"nonsense"}},
+		{"name":"newer","defaults":{"ack":"early","new_option":1}},
+		{"name":"long","defaults":{"ack":"early","timeout":"100h"}}]}`
 	b.apply(&command.PutDocument{Kind: command.KindModule, Namespace: b.ns, Name: "mail", Digest: b.keepBlob(wasm("")),
-		Body: []byte(`{"kind":"reactor","tasks":[{"name":"send","params":{"type":"nonsense"}}]}`), Attributes: command.Attributes{Tasks: []string{"send"}}})
-	b.do("POST", "/v1/tasks", `{"task":"mail.send"}`).ok(202, nil)
-	if !strings.Contains(b.log.String(), "task schema and defaults ignored") {
-		t.Error(b.log.String())
+		Body: []byte(module), Attributes: command.Attributes{Tasks: []string{"free", "long", "newer", "schema"}}})
+	for task, field := range map[string]string{"schema": "task", "newer": "task", "long": "timeout"} {
+		if p := b.do("POST", "/v1/tasks", `{"task":"mail.`+task+`"}`).problem(400, "invalid_field"); p.Field != field {
+			t.Errorf("%s: %+v", task, p)
+		}
 	}
+	if s := b.stored(b.submit(`{"task":"mail.long","timeout":"1h"}`)).Spec; !s.AckEarly {
+		t.Errorf("the other defaults were lost: %+v", s)
+	}
+
+	b.submit(`{"task":"mail.free"}`)
+	b.apply(&command.PutDocument{Kind: command.KindRoutes, Namespace: b.ns, Name: command.KindRoutes,
+		Body: []byte(`{"routes":[{"match":"*","queue":"mail","new_option":1}]}`)})
+	b.do("POST", "/v1/tasks", `{"task":"mail.free"}`).problem(400, "invalid_field")
 }
 
 // An upload with an invalid manifest creates no version.

@@ -18,7 +18,7 @@ func (o QueueOptions) JSON() []byte {
 	return raw
 }
 
-// ReadQueueOptions decodes the body of a queue's document. Old documents have no options.
+// ReadQueueOptions decodes the body of a queue's document. An empty body has no options.
 func ReadQueueOptions(raw []byte) (o QueueOptions) {
 	if json.Unmarshal(raw, &o) != nil {
 		return QueueOptions{}

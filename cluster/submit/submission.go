@@ -220,6 +220,9 @@ func (b *submission) find(ctx context.Context, c *wire.Call) error {
 		return err
 	}
 	b.route = b.submitter.routeOf(b.namespace, found)
+	if err := cmp.Or(b.defaults.refusal(), b.route.refusal()); err != nil {
+		return err
+	}
 	b.task, b.version, b.found = c.Task, c.Version, found
 	return nil
 }

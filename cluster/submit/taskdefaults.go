@@ -21,6 +21,9 @@ type taskDefaults struct {
 	params             *schema.Schema
 	defaults           *wire.Call
 	onRetry, onFailure string
+	// unreadable is the refusal for new calls if this program cannot read the declaration, for example because a newer one
+	// has stored it. Running them anyway would lose options such as ack and redact. Existing tasks can still finish.
+	unreadable error
 }
 
 // options returns the default options, or nil.
@@ -31,6 +34,14 @@ func (d *taskDefaults) options() *wire.Call {
 	return d.defaults
 }
 
+// refusal returns an error if no new call can be accepted.
+func (d *taskDefaults) refusal() error {
+	if d == nil {
+		return nil
+	}
+	return d.unreadable
+}
+
 // apply fills in the options that a call does not have.
 func (d *taskDefaults) apply(c *wire.Call) {
 	if d != nil && d.defaults != nil {
@@ -38,6 +49,20 @@ func (d *taskDefaults) apply(c *wire.Call) {
 	}
 }
 
+// checkTaskDefaults checks a declaration of an upload as strictly as the options of a call.
+func checkTaskDefaults(t *wire.ModuleTask, l *Limits) error {
+	d, err := parseTaskDefaults(t, "", l)
+	if err != nil || d == nil || d.defaults == nil {
+		return err
+	}
+	if err := checkOptions(*d.defaults, l); err != nil {
+		return fmt.Errorf("task %q: defaults: %w", t.Name, err)
+	}
+	return nil
+}
+
+// parseTaskDefaults decodes a declaration. It does not compare the options with the node's limits, which can be lower
+// than at the upload: each call is checked after its defaults are applied, and can override one that is too high.
 func parseTaskDefaults(t *wire.ModuleTask, language string, l *Limits) (*taskDefaults, error) {
 	d := &taskDefaults{onRetry: t.OnRetry, onFailure: t.OnFailure}
 	var err error
@@ -48,7 +73,7 @@ func parseTaskDefaults(t *wire.ModuleTask, language string, l *Limits) (*taskDef
 		}
 	}
 	if len(t.Defaults) > 0 && string(t.Defaults) != "null" {
-		d.defaults, err = parseDefaults(t.Defaults, l)
+		d.defaults, err = parseDefaults(t.Defaults)
 		if err != nil {
 			return nil, fmt.Errorf("task %q: defaults: %w", t.Name, err)
 		}
@@ -66,8 +91,7 @@ func parseTaskDefaults(t *wire.ModuleTask, language string, l *Limits) (*taskDef
 // maxDefaults limits the bytes of one task's default options.
 const maxDefaults = 16 << 10
 
-// parseDefaults checks options as strictly as those of a call.
-func parseDefaults(raw []byte, l *Limits) (*wire.Call, error) {
+func parseDefaults(raw []byte) (*wire.Call, error) {
 	if len(raw) > maxDefaults {
 		return nil, fmt.Errorf("%d bytes; the limit is %d", len(raw), maxDefaults)
 	}
@@ -75,7 +99,7 @@ func parseDefaults(raw []byte, l *Limits) (*wire.Call, error) {
 	if err := wire.Decode(raw, &d); err != nil {
 		return nil, err
 	}
-	return &d.Call, checkOptions(d.Call, l)
+	return &d.Call, nil
 }
 
 // checkOptions checks options without a task.
@@ -99,7 +123,7 @@ func (s *Submitter) checkDeclarations(m *wire.Module) error {
 			return Refuse(wire.CodeInvalidModule, "task %q: network: %v", m.Tasks[i].Name, err)
 		}
 		size += len(m.Tasks[i].Description) + len(m.Tasks[i].Params) + len(m.Tasks[i].Defaults)
-		if _, err := parseTaskDefaults(&m.Tasks[i], m.Language, &s.limits); err != nil {
+		if err := checkTaskDefaults(&m.Tasks[i], &s.limits); err != nil {
 			return Refuse(wire.CodeInvalidModule, "%v", err)
 		}
 	}
@@ -162,8 +186,9 @@ func (s *Submitter) loadTaskDefaults(d *command.Document, task string) (t *taskD
 		}
 		cost += textCost * (len(x.Params) + len(x.Defaults))
 		if t, err = parseTaskDefaults(x, doc.Language, &s.limits); err != nil {
-			// The rules were less strict when the module was uploaded.
-			s.log.Warn("task schema and defaults ignored: they are not valid", slog.String("module", d.Name), slog.Any("error", err))
+			s.log.Warn("calls are refused: the task's schema or defaults cannot be read", slog.String("module", d.Name), slog.Any("error", err))
+			refusal := fieldError("task", fmt.Sprintf("this node cannot read module %s: %v: upgrade the node, or upload the module again", d.Name, err))
+			t = &taskDefaults{onRetry: x.OnRetry, onFailure: x.OnFailure, unreadable: refusal}
 		}
 	}
 	return t, cost, nil

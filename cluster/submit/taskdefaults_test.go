@@ -8,7 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func TestParseTaskDefaults(t *testing.T) {
+func TestCheckTaskDefaults(t *testing.T) {
 	var l Limits
 	l.defaults()
 	for _, c := range []struct{ params, defaults, want string }{
@@ -25,7 +25,7 @@ func TestParseTaskDefaults(t *testing.T) {
 		{``, `{"labels":{"":"a"}}`, `labels`},
 		{``, `[]`, `must be options`},
 	} {
-		_, err := parseTaskDefaults(&wire.ModuleTask{Name: "send", Params: []byte(c.params), Defaults: []byte(c.defaults)}, "", &l)
+		err := checkTaskDefaults(&wire.ModuleTask{Name: "send", Params: []byte(c.params), Defaults: []byte(c.defaults)}, &l)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s %s: got %v, want %s", c.params, c.defaults, err, c.want)
 		}

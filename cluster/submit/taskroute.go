@@ -28,9 +28,10 @@ type taskRoute struct {
 
 // namespaceRoutes holds the decoded routes of a namespace.
 type namespaceRoutes struct {
-	version uint32 // of the document
-	at      int64  // when the document was created
-	list    []taskRoute
+	version    uint32 // of the document
+	at         int64  // when the document was created
+	list       []taskRoute
+	unreadable error // the refusal for all calls, if the document cannot be decoded
 }
 
 // taskRouteCache keeps decoded routes by namespace.
@@ -51,6 +52,9 @@ func (s *Submitter) routeOf(namespace string, task taskName) *taskDefaults {
 	if r == nil || r.version != d.Version || r.at != d.CreatedAt {
 		r = s.readRoutes(namespace, &d)
 	}
+	if r.unreadable != nil {
+		return &taskDefaults{unreadable: r.unreadable}
+	}
 	names := []string{task.module + "." + task.task, task.task}
 	if !task.full {
 		names = names[:1]
@@ -67,7 +71,8 @@ func (s *Submitter) readRoutes(namespace string, d *command.Document) *namespace
 	r := &namespaceRoutes{version: d.Version, at: d.CreatedAt}
 	var stored wire.Routes
 	if err := json.Unmarshal(d.Body, &stored); err != nil {
-		s.log.Warn("task routes ignored: they cannot be read", slog.String("namespace", namespace), slog.Any("error", err))
+		s.log.Warn("calls are refused: the task routes cannot be read", slog.String("namespace", namespace), slog.Any("error", err))
+		r.unreadable = fieldError("task", fmt.Sprintf("this node cannot read the task routes: %v: upgrade the node, or set the routes again", err))
 	}
 	for i := range stored.Routes {
 		call := stored.Routes[i].Call
