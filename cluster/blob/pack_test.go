@@ -184,8 +184,7 @@ func TestPath_unpacks(t *testing.T) {
 	}
 }
 
-// TestPut_mendsAPlainBlob repairs a damaged blob from before blobs were
-// compressed.
+// TestPut_mendsAPlainBlob repairs a damaged blob whose file is not compressed, as after a call of Path.
 func TestPut_mendsAPlainBlob(t *testing.T) {
 	content := jsonText(t, 300<<10)
 	s := mustOpen(t, t.TempDir())

@@ -47,15 +47,15 @@ type decider struct {
 	work          sync.WaitGroup
 	inherited     map[decisionKey]bool // open at the start of the term; it does not change afterwards
 
-	mu        sync.Mutex
-	drained   *sync.Cond // signals that made has room
-	todo      []queue.View
-	busy      map[decisionKey]bool // being decided or proposed
-	rests     map[decisionKey]*retryDelay
-	deciding  int
-	made      []preparedDecision
-	size      int // of made, bytes
-	proposing int
+	mu           sync.Mutex
+	drained      *sync.Cond // signals that prepared has room
+	todo         []queue.View
+	busy         map[decisionKey]bool // being decided or proposed
+	delays       map[decisionKey]*retryDelay
+	deciding     int                // goroutines in decide
+	prepared     []preparedDecision // waiting for a log entry
+	preparedSize int                // in bytes
+	proposing    int                // those of them that are in propose
 }
 
 // preparedDecision is a decision with its size in the log, in bytes.
@@ -72,8 +72,8 @@ type decisionKey struct {
 
 // retryDelay is the pause before a failed decision is tried again.
 type retryDelay struct {
-	until time.Time
-	len   time.Duration
+	until  time.Time
+	length time.Duration
 }
 
 const (
@@ -87,13 +87,13 @@ const (
 	// entries with them.
 	maxDeciding = 16
 	maxEntries  = 2
-	// maxMade limits the decisions that wait for a log entry, in bytes.
-	maxMade = 8 << 20
+	// maxPrepared limits the decisions that wait for a log entry, in bytes.
+	maxPrepared = 8 << 20
 )
 
 func newDecider(cfg *Config, log *slog.Logger) *decider {
 	d := &decider{cfg: cfg, log: log, wake: make(chan struct{}, 1), assetNotifier: newAssetNotifier(cfg, log), notifier: newRunNotifier(cfg, log),
-		lists: make(chan struct{}, 1), busy: map[decisionKey]bool{}, rests: map[decisionKey]*retryDelay{}}
+		lists: make(chan struct{}, 1), busy: map[decisionKey]bool{}, delays: map[decisionKey]*retryDelay{}}
 	d.drained = sync.NewCond(&d.mu)
 	d.wakeUp() // to continue the work of the previous leader
 	return d
@@ -107,7 +107,7 @@ func (d *decider) run(ctx context.Context) {
 	defer d.work.Wait()
 	d.inherited = map[decisionKey]bool{}
 	for _, v := range d.cfg.Machine.Deciding() {
-		d.inherited[turnOf(&v)] = true
+		d.inherited[decisionKeyOf(&v)] = true
 	}
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -130,22 +130,22 @@ func (d *decider) startPending(ctx context.Context) time.Duration {
 		return firstRetry // all are busy; the next one that finishes wakes us
 	}
 	now, next := time.Now(), time.Hour
-	rests := make(map[decisionKey]*retryDelay, len(d.rests))
+	delays := make(map[decisionKey]*retryDelay, len(d.delays))
 	d.todo = d.todo[:0]
 	for _, v := range d.cfg.Machine.Deciding() { // with the lock, so that none is decided twice
-		t := turnOf(&v)
-		if r := d.rests[t]; r != nil {
-			rests[t] = r
+		key := decisionKeyOf(&v)
+		if r := d.delays[key]; r != nil {
+			delays[key] = r
 			if left := r.until.Sub(now); left > 0 {
 				next = min(next, left)
 				continue
 			}
 		}
-		if !d.busy[t] {
+		if !d.busy[key] {
 			d.todo = append(d.todo, v)
 		}
 	}
-	d.rests = rests
+	d.delays = delays
 	for range min(len(d.todo), maxDeciding-d.deciding) {
 		d.deciding++
 		d.work.Go(func() { d.decide(ctx) })
@@ -156,22 +156,24 @@ func (d *decider) startPending(ctx context.Context) time.Duration {
 // awaitsDecision reports whether a task is a workflow's node that was not replaced by a run.
 func awaitsDecision(v *queue.View) bool { return v.WaitsFor == queue.WaitsForDecision }
 
-func turnOf(v *queue.View) decisionKey {
+func decisionKeyOf(v *queue.View) decisionKey {
 	if awaitsDecision(v) {
 		return decisionKey{v.ID, v.Decisions}
 	}
 	return decisionKey{v.ID, v.Resumes}
 }
 
-// decide makes decisions until none is pending.
+// decide makes decisions until none is pending. There is no separate goroutine for proposing: whoever finds fewer than
+// maxEntries proposals under way sends all prepared decisions. A decision stays in busy from here until its result is
+// known, so startPending does not start it again while the lock is released.
 func (d *decider) decide(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for len(d.todo) > 0 && ctx.Err() == nil {
 		v := d.todo[0]
 		d.todo = d.todo[1:]
-		t := turnOf(&v)
-		d.busy[t] = true
+		key := decisionKeyOf(&v)
+		d.busy[key] = true
 		d.mu.Unlock()
 		c, err := d.decision(ctx, &v)
 		if err == nil {
@@ -179,15 +181,14 @@ func (d *decider) decide(ctx context.Context) {
 		}
 		d.mu.Lock()
 		if err != nil {
-			d.later(ctx, t, err)
+			d.retryLater(ctx, key, err)
 			continue
 		}
-		m := limitSize(c)
-		d.made, d.size = append(d.made, m), d.size+m.size
+		d.enqueue(limitSize(c))
 		if d.proposing < maxEntries {
 			d.propose(ctx)
 		}
-		for d.size > maxMade {
+		for d.preparedSize > maxPrepared {
 			d.drained.Wait()
 		}
 	}
@@ -199,8 +200,8 @@ func (d *decider) decide(ctx context.Context) {
 }
 
 func (d *decider) decision(ctx context.Context, v *queue.View) (c *command.Decide, err error) {
-	t := turnOf(v)
-	err = d.cfg.Poison.Run(fmt.Sprintf("decision-%s-%d", t.id, t.n), d.inherited[t], func() (err error) {
+	key := decisionKeyOf(v)
+	err = d.cfg.Poison.Run(fmt.Sprintf("decision-%s-%d", key.id, key.n), d.inherited[key], func() (err error) {
 		if awaitsDecision(v) {
 			c, err = d.node(ctx, v)
 		} else {
@@ -209,32 +210,40 @@ func (d *decider) decision(ctx context.Context, v *queue.View) (c *command.Decid
 		return err
 	})
 	if errors.Is(err, poison.ErrPoison) {
-		return &command.Decide{ID: t.id, Resumes: t.n, Outcome: queue.Outcome{Error: poisonError()}}, nil
+		return &command.Decide{ID: key.id, Resumes: key.n, Outcome: queue.Outcome{Error: poisonError()}}, nil
 	}
 	return c, err
+}
+
+// enqueue adds a decision to those that wait for a log entry. The caller holds the lock.
+func (d *decider) enqueue(m preparedDecision) {
+	d.prepared = append(d.prepared, m)
+	d.preparedSize += m.size
 }
 
 // propose proposes all prepared decisions. Decisions that are made meanwhile wait for
 // the next log entry. The caller holds the lock.
 func (d *decider) propose(ctx context.Context) {
 	d.proposing++
-	for len(d.made) > 0 {
+	for len(d.prepared) > 0 {
 		var cmds []command.Command
 		size := 0
-		for i, m := range d.made {
+		for i, m := range d.prepared {
 			if i == decisions || i > 0 && size+m.size > decisionSize {
 				break
 			}
-			cmds, size = append(cmds, m.Decide), size+m.size
+			cmds = append(cmds, m.Decide)
+			size += m.size
 		}
-		d.made, d.size = d.made[len(cmds):], d.size-size
+		d.prepared = d.prepared[len(cmds):]
+		d.preparedSize -= size
 		d.mu.Unlock()
 		results, err := d.cfg.Proposer.Propose(ctx, cmds...)
 		d.mu.Lock()
 		d.drained.Broadcast()
 		d.handleResults(ctx, cmds, results, err)
 	}
-	d.made = nil
+	d.prepared = nil
 	d.proposing--
 }
 
@@ -246,41 +255,41 @@ func (d *decider) handleResults(ctx context.Context, cmds []command.Command, res
 		if !ok {
 			continue
 		}
-		t := decisionKey{c.ID, c.Resumes}
+		key := decisionKey{c.ID, c.Resumes}
 		if err == nil && i < len(results) {
 			if m, ok := failedDecision(c, &results[i]); ok {
-				d.made, d.size = append(d.made, m), d.size+m.size
+				d.enqueue(m)
 				continue
 			}
 		}
 		if err != nil || i >= len(results) || results[i].Code != command.OK {
-			d.later(ctx, t, err)
+			d.retryLater(ctx, key, err)
 			continue
 		}
-		delete(d.busy, t)
-		delete(d.rests, t)
+		delete(d.busy, key)
+		delete(d.delays, key)
 	}
 }
 
-// later schedules a retry of a decision. The caller holds the lock.
-func (d *decider) later(ctx context.Context, t decisionKey, err error) {
-	delete(d.busy, t)
+// retryLater schedules a retry of a decision. The caller holds the lock.
+func (d *decider) retryLater(ctx context.Context, key decisionKey, err error) {
+	delete(d.busy, key)
 	if ctx.Err() != nil {
 		return
 	}
-	r := d.rests[t]
+	r := d.delays[key]
 	if r == nil {
 		r = &retryDelay{}
-		d.rests[t] = r
+		d.delays[key] = r
 	}
-	r.len = min(max(2*r.len, firstRetry), longRetry)
-	r.until = time.Now().Add(r.len)
+	r.length = min(max(2*r.length, firstRetry), longRetry)
+	r.until = time.Now().Add(r.length)
 	if err != nil {
 		level := slog.LevelWarn
-		if r.len == firstRetry { // without this condition, a lost leader would log hundreds of lines
+		if r.length == firstRetry { // without this condition, a lost leader would log hundreds of lines
 			level = slog.LevelDebug
 		}
-		d.log.Log(ctx, level, "failed to decide about a task, retrying", "task_id", t.id.String(), "error", err, "again_in", r.len)
+		d.log.Log(ctx, level, "failed to decide about a task, retrying", "task_id", key.id.String(), "error", err, "again_in", r.length)
 	}
 	d.wakeUp()
 }

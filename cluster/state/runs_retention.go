@@ -19,7 +19,7 @@ import (
 type endedItems struct {
 	id     queue.ID
 	owner  *run
-	record []byte // see appendRun
+	record []byte // an encoded endedRunRecord
 }
 
 // ownerOf returns the workflow run that will set the expiry of a run, or nil.

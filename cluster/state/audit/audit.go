@@ -63,8 +63,10 @@ func (x *Log) Append(c *command.AppendAudit) command.Result {
 		x.entry.Put(Key(x.next), codec.Encode(&entryRecord{Hash: x.hash, Text: text}))
 		x.next++
 	}
-	for end := min(x.days[0].First, x.first+maxDeleted); x.first < end && x.next-x.first > x.Limit; x.first++ {
+	firstKept := min(x.days[0].First, x.first+maxDeleted) // days is not empty: it has at least today
+	for x.first < firstKept && x.next-x.first > x.Limit {
 		x.entry.Delete(Key(x.first))
+		x.first++
 	}
 	head := codec.Encode(&headRecord{First: x.first, Next: x.next, Hash: x.hash, Days: x.days})
 	x.entry.Put(keys.Prefix(keys.KindAuditHead), head)

@@ -38,7 +38,7 @@ func FullTaskIDs(ctx context.Context, c *windrow.Client, ids []string) ([]string
 	return full, nil
 }
 
-// FullRunID works like fullTaskIDs for a run. An empty id stays empty.
+// FullRunID works like FullTaskIDs for a run. An empty id stays empty.
 func FullRunID(ctx context.Context, c *windrow.Client, id string) (string, error) {
 	if id == "" || len(id) >= idLength {
 		return id, nil

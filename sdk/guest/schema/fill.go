@@ -38,7 +38,7 @@ func (s *Schema) Fill(text []byte) []byte {
 func (s *Schema) fill(out, text []byte) []byte {
 	s = s.Root()
 	if len(s.AnyOf) > 0 {
-		s = s.AnyOf[0].Root()
+		s = s.AnyOf[0].Root() // the other alternative is null
 	}
 	switch {
 	case !s.fills:

@@ -4,7 +4,7 @@ import { median } from './dates.js';
 /**
  * trendsOf returns a row for each node, slowest first, as {node, points, usual,
  * last, change}. A point is {id, at, ms, state}. change compares the last run
- * with the usual duration: 1 is twice as long. Only successes are usual, and last
+ * with the usual duration: 1 is twice as long. usual is the median of the successes, and last
  * is undefined if the node did not run in the last run.
  */
 export function trendsOf(runs) {
@@ -21,7 +21,8 @@ export function trendsOf(runs) {
     .map(([node, points]) => {
       const usual = median(points.filter((p) => p.state === 'success').map((p) => p.ms));
       const last = points.find((p) => p.id === runs.at(-1).id)?.ms;
-      return { node, points, usual, last, change: usual && Math.abs(last - usual) > 1 ? last / usual - 1 : 0 }; // times are known to the millisecond
+      const differs = usual && Math.abs(last - usual) > 1; // times are known to the millisecond
+      return { node, points, usual, last, change: differs ? last / usual - 1 : 0 };
     })
     .sort((a, b) => (b.usual ?? -1) - (a.usual ?? -1));
 }
