@@ -56,34 +56,65 @@ func encodeDetail(d any) (kind byte, value string) {
 	return detailText, fmt.Sprint(d)
 }
 
-// decodeDetails accepts any bytes. If they end early, it returns the beginning of the details.
-func decodeDetails(b string) (details []any) {
-	for len(b) > 1 {
-		size, n := binary.Uvarint([]byte(b[1:min(len(b), 1+binary.MaxVarintLen32)]))
-		if n <= 0 {
-			break
+// maxCauses is the number of nested reasons that are put into words. A deeper one reads as its code.
+const maxCauses = 64
+
+// isCause reports whether the detail with this name can be a Reason or an *Error.
+func isCause(name string) bool { return name == "cause" || name == "error" }
+
+// cutDetail splits off the first detail. If the bytes end early, as after Clip, it returns the beginning
+// of the value. The kind is 0 if no detail is left.
+func cutDetail(b string) (kind byte, value, rest string) {
+	if b == "" {
+		return 0, "", ""
+	}
+	size, n := binary.Uvarint([]byte(b[1:min(len(b), 1+binary.MaxVarintLen32)]))
+	if n <= 0 {
+		return 0, "", ""
+	}
+	end := min(len(b), 1+n+int(size))
+	return b[0], b[1+n : end], b[end:]
+}
+
+// decodeDetails returns the details of a sentence at some depth of nesting. It accepts any bytes, because they can come
+// from a tenant's worker. Only a cause can be nested: sentences repeat other details, so the text would grow exponentially.
+func decodeDetails(s Sentence, b string, depth int) (details []any) {
+	for name := range strings.FieldsSeq(s.Details) {
+		kind, value, rest := cutDetail(b)
+		b = rest
+		switch {
+		case kind == 0:
+			return details
+		case kind == detailNumber:
+			n, _ := binary.Varint([]byte(value))
+			details = append(details, n)
+		case kind == detailText:
+			details = append(details, value)
+		case !isCause(name):
+			details = append(details, "?")
+		case kind == detailReason:
+			details = append(details, decodeReason(value))
+		default:
+			details = append(details, decodeError(value, depth+1))
 		}
-		end := min(len(b), 1+n+int(size))
-		details, b = append(details, decodeDetail(b[0], b[1+n:end])), b[end:]
 	}
 	return details
 }
 
-func decodeDetail(kind byte, value string) any {
-	if kind == detailNumber {
-		n, _ := binary.Varint([]byte(value))
-		return n
+func decodeReason(b string) Reason {
+	_, code, b := cutDetail(b)
+	_, details, _ := cutDetail(b)
+	return Reason{code, details}
+}
+
+func decodeError(b string, depth int) *Error {
+	_, errorType, b := cutDetail(b)
+	kind, value, _ := cutDetail(b)
+	if kind != detailReason {
+		return &Error{Type: errorType, Message: value}
 	}
-	if kind != detailReason && kind != detailError {
-		return value
-	}
-	parts := append(decodeDetails(value), "", "")
-	first := fmt.Sprint(parts[0])
-	if kind == detailReason {
-		return Reason{first, fmt.Sprint(parts[1])}
-	}
-	why, _ := parts[1].(Reason)
-	return &Error{Type: first, Message: fmt.Sprint(parts[1]), Reason: why}
+	why := decodeReason(value)
+	return &Error{Type: errorType, Message: why.text(depth), Reason: why}
 }
 
 func (r Reason) sentence() (s Sentence, ok bool) {
@@ -94,15 +125,20 @@ func (r Reason) sentence() (s Sentence, ok bool) {
 }
 
 // String returns the sentence for people. It returns the code if only newer programs know it.
-func (r Reason) String() string {
+func (r Reason) String() string { return r.text(0) }
+
+func (r Reason) text(depth int) string {
 	s, ok := r.sentence()
-	if !ok {
+	if !ok || depth > maxCauses {
 		return r.Code
 	}
-	details := decodeDetails(r.Details)
+	details := decodeDetails(s, r.Details, depth)
 	for i, d := range details {
-		if e, ok := d.(*Error); ok {
-			details[i] = e.Summary()
+		switch cause := d.(type) {
+		case *Error:
+			details[i] = cause.Summary()
+		case Reason:
+			details[i] = cause.text(depth + 1)
 		}
 	}
 	return fmt.Sprintf(s.Format, details...)
@@ -111,8 +147,8 @@ func (r Reason) String() string {
 // DetailsJSON returns the details as a JSON object, or nil if there are none.
 func (r Reason) DetailsJSON() json.RawMessage {
 	s, _ := r.sentence()
-	names, details, fields := strings.Fields(s.Details), decodeDetails(r.Details), map[string]any{}
-	for i, d := range details[:min(len(details), len(names))] {
+	names, fields := strings.Fields(s.Details), map[string]any{}
+	for i, d := range decodeDetails(s, r.Details, 0) {
 		if inner, ok := d.(Reason); ok {
 			d = map[string]any{"reason": inner.Code, "details": inner.DetailsJSON()}
 		}

@@ -3,6 +3,7 @@ package queue
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -19,6 +20,9 @@ func TestSentences_useTheirDetails(t *testing.T) {
 			t.Errorf("%s is listed twice, or reads %q", s.Code, text)
 		}
 		seen[s.Code] = true
+		if slices.ContainsFunc(strings.Fields(s.Details), isCause) && strings.Contains(s.Format, "%[") {
+			t.Errorf("%s could repeat its cause, which would double the text with each level", s.Code)
+		}
 	}
 }
 
@@ -43,6 +47,25 @@ func TestError_clipKeepsTheBeginning(t *testing.T) {
 	clipped := e.Clip(400).Reason
 	if got := ClipText(clipped.String(), 400); got != ClipText(e.Message, 400) || len(clipped.Details) > 800 {
 		t.Errorf("%d bytes of details read %q", len(clipped.Details), got)
+	}
+}
+
+// A worker can send any reason, and decoding puts it into words.
+func TestReason_nestingIsBounded(t *testing.T) {
+	for name, wrap := range map[string]func(Reason) Reason{
+		"a name that is used twice": func(r Reason) Reason { return NewReason("module_stopped", r) },
+		"an error as a name":        func(r Reason) Reason { return NewReason("module_stopped", &Error{Reason: r}) },
+		"causes":                    func(r Reason) Reason { return NewReason("child_run_refused", r) },
+		"errors":                    func(r Reason) Reason { return NewReason("iteration_failed", 1, &Error{Reason: r}) },
+		"surplus details":           func(r Reason) Reason { return NewReason("expired", r) },
+	} {
+		r := NewReason("expired")
+		for depth := range 300 {
+			r = wrap(r)
+			if size := len(r.String()); size > 4<<10 {
+				t.Fatalf("%s: at depth %d, %d bytes read as %d", name, depth, len(r.Details), size)
+			}
+		}
 	}
 }
 

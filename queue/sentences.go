@@ -1,6 +1,6 @@
 package queue
 
-// Sentence says how a Reason reads.
+// Sentence says how a Reason reads. A detail that is a Reason or an *Error must be named "cause" or "error".
 type Sentence struct {
 	Code    string // stored, and visible in the API: it must not change
 	Details string // names of the details in their stored order, separated by spaces: they must not change either

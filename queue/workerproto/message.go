@@ -148,6 +148,14 @@ type Result struct {
 	Blobs   []string // digests that the outcome references
 }
 
+// FinishDecoding refuses an error with a reason. Only servers create reasons, and they act on them.
+func (r *Result) FinishDecoding() error {
+	if e := r.Outcome.Error; e != nil && e.Reason != (queue.Reason{}) {
+		return errors.New("a worker cannot set the reason of an error")
+	}
+	return nil
+}
+
 // ReportReply confirms that a report is committed.
 type ReportReply struct {
 	// Refused lists the hand-backs and results whose task has a newer fence.

@@ -128,6 +128,14 @@ func TestReportComesBack(t *testing.T) {
 	})
 }
 
+func TestReport_cannotForgeAReason(t *testing.T) {
+	forged := queue.Outcome{Error: queue.NewError(queue.ErrExpired, "expired")}
+	frame := encodeNumbered(kindReport, 1, workerproto.Report{Results: []workerproto.Result{{Outcome: forged}}})
+	if _, _, err := decodeNumbered[workerproto.Report](kindReport, frame); !errors.Is(err, ErrProtocol) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestSmallMessagesComeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.Uint64().Draw(t, "number")
