@@ -8,7 +8,10 @@ import (
 	"io"
 )
 
-const magic = "windrow-backup 1\n"
+const (
+	formatName = "windrow-backup "
+	magic      = formatName + "2\n"
+)
 
 // The kinds of frames.
 const (
