@@ -86,9 +86,13 @@ func (b *Batch) defaultCall(of *queue.Spec, overrides []string) (*resolvedCall, 
 		return nil, err
 	}
 	task := taskName{of.Module, of.Task, of.FullName, of.Version}
+	route := b.submitter.routeOf(of.Namespace, task)
+	if err := cmp.Or(defaults.refusal(), route.refusal()); err != nil {
+		return nil, err
+	}
 	var options wire.Call
 	defaults.apply(&options)
-	b.submitter.routeOf(of.Namespace, task).apply(&options)
+	route.apply(&options)
 	if options.ResultTTL == nil {
 		options.ResultTTL = b.queueTTL(cmp.Or(options.Queue, queue.DefaultQueue))
 	}
