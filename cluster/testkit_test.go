@@ -20,6 +20,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/folder"
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
@@ -120,23 +121,11 @@ func (l *list) UseLog(func(uint64) ([]byte, uint64, error)) {}
 
 // splitBatch decodes an entry without decoding its commands.
 func splitBatch(b []byte) (int64, [][]byte, error) {
-	if len(b) == 0 {
-		return 0, nil, errors.New("empty entry")
-	}
-	t, n := binary.Varint(b[1:])
-	b = b[1+n:]
-	count, n := binary.Uvarint(b)
-	b = b[n:]
-	cmds := make([][]byte, 0, count)
-	for range count {
-		size, n := binary.Uvarint(b)
-		if n <= 0 || size > uint64(len(b)-n) {
-			return 0, nil, errors.New("damaged entry")
-		}
-		cmds = append(cmds, b[n:n+int(size)])
-		b = b[n+int(size):]
-	}
-	return t, cmds, nil
+	entry, err := codec.Decode[struct {
+		T        int64
+		Commands [][]byte
+	}](b)
+	return entry.T, entry.Commands, err
 }
 
 func (l *list) AppliedIndex() uint64 { return l.applied.Load() }

@@ -19,7 +19,7 @@ func (noRuns) Runs(context.Context, workflow.Filter) ([]workflow.View, queue.ID,
 // A run is deleted together with the runs that its tasks have started, or
 // later.
 func TestDeletePage_leavesWhatItCannotSearch(t *testing.T) {
-	h := New(Backend{RunReader: noRuns{}}, nil, nil, nil, 0)
+	h := &Handlers{backend: Backend{RunReader: noRuns{}}}
 	var items []workflow.View
 	for n := range byte(3) {
 		items = append(items, workflow.View{ID: queue.ID{n + 1}, Namespace: "default", Workflow: "w", State: workflow.Success})

@@ -20,9 +20,7 @@ func TestRun_listsEverything(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(filepath.Join("..", ".."))
-	if _, err := os.Stat("api/ui/dist/licenses.txt"); err != nil {
-		t.Skip("needs the web UI: make build")
-	}
+	needsWebUI(t)
 	name := filepath.Join(t.TempDir(), "sbom.json")
 	if err := run([]string{"-version", "v1.2.3", "-o", name, program}, os.Stderr); err != nil {
 		t.Fatal(err)
@@ -94,6 +92,7 @@ func TestEmbeddedParts_coverAllEmbeddedFiles(t *testing.T) {
 // TestNotice_namesAllPartsWithCopyleft covers the modules that the programs are built from.
 func TestNotice_namesAllPartsWithCopyleft(t *testing.T) {
 	t.Chdir(filepath.Join("..", ".."))
+	needsWebUI(t)
 	parts, err := embeddedParts(".")
 	if err != nil {
 		t.Fatal(err)
@@ -120,5 +119,12 @@ func TestNotice_namesAllPartsWithCopyleft(t *testing.T) {
 		if expression := c.Licenses[0].Expression; copyleft.MatchString(expression) && !slices.Contains(strings.Fields(string(notice)), c.Name) {
 			t.Errorf("NOTICE does not name %s, which is under %s", c.Name, expression)
 		}
+	}
+}
+
+func needsWebUI(t *testing.T) {
+	t.Helper()
+	if _, err := os.Stat("api/ui/dist/licenses.txt"); err != nil {
+		t.Skip("needs the web UI: make build")
 	}
 }
