@@ -25,6 +25,10 @@ func (c *contract) known(op operation, name string) []any {
 	switch name {
 	case "wait":
 		return []any{"1ms", "0.01"}
+	case "start", "end":
+		if op.id == "post_workflows_name_backfill" { // random times rarely enclose a valid number of past ticks
+			return []any{"2020-01-01T00:00:00Z", "2020-01-03T00:00:00Z"}
+		}
 	case "follow":
 		return []any{"false", "0"}
 	case "min_index":

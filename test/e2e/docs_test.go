@@ -16,6 +16,7 @@ import (
 // TestDocs runs the commands in the README, the tutorials and the guide to the
 // SDK, and compares the output with the documented one.
 func TestDocs(t *testing.T) {
+	checkout.NeedsMake(t)
 	t.Parallel()
 	for _, c := range []struct{ file, from, to string }{
 		{"README.md", "## Your own task", "## Two commands"},

@@ -286,7 +286,7 @@ func checkManifest(t *testing.T, m *wire.Module) {
 	if err := json.Unmarshal(m.Tasks[0].Params, &params); err != nil || params.Type != "object" || params.Properties["x"].Type != "integer" || fmt.Sprint(params.Required, params.Args) != "[x] [x y]" {
 		t.Errorf("params %s, %v", m.Tasks[0].Params, err)
 	}
-	if got := string(m.Tasks[0].Defaults); got != `{"timeout":"20s","retry":{"max":1}}` {
+	if got := string(m.Tasks[0].Defaults); got != `{"retry":{"max":1},"timeout":"20s"}` {
 		t.Errorf("defaults %s", got)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
 // TestStop_hangup verifies that closing the terminal shuts the node down
@@ -30,6 +31,7 @@ func TestStop_hangup(t *testing.T) {
 // TestStop_nobodyReadsTheLog ends the program that reads the node's log. The
 // node must continue and still shut down cleanly.
 func TestStop_nobodyReadsTheLog(t *testing.T) {
+	checkout.NeedsMake(t)
 	log, out, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

@@ -9,11 +9,13 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/internal/egress/egresstest"
 	windrow "github.com/windrow-dev/windrow/sdk"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
 // TestAccess tests what tasks can ask for, on one node without options.
 func TestAccess(t *testing.T) {
+	checkout.NeedsMake(t)
 	internet := egresstest.New(t)
 	serveCustomer(internet)
 	n := inprocess.New(t)

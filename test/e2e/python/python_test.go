@@ -8,6 +8,7 @@ import (
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -39,6 +40,7 @@ def shop(count: int = 3):
 // TestPython tests all that needs the Python runtime on one node, because compiling it takes
 // seconds.
 func TestPython(t *testing.T) {
+	checkout.NeedsMake(t)
 	n := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1")
 	c := n.Client()
 	files := map[string]string{"job.py": shopInPython, "helpers.py": "PRICES = {'tea': 4.5}\n"}
