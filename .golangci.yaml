@@ -66,7 +66,7 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: wait for a signal, poll with a deadline, or use testing/synctest
-        - pattern: ^(fmt\.Print|log\.|print).*$
+        - pattern: ^(fmt\.Print.*|log\..*|print|println)$
           msg: write to a writer or a logger that was handed in
     gosec:
       excludes:

@@ -121,7 +121,7 @@ func TestOpenDisk_noticesDamage(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		defer d.Close()
+		defer func() { _ = d.Close() }()
 		for _, want := range logs {
 			var got raft.Log
 			if err := (&Log{LogStore: d}).GetLog(want.Index, &got); err != nil {

@@ -139,11 +139,10 @@ func TestIsolation_sameOnAllServers(t *testing.T) {
 	t.Logf("%d entries isolated", isolated)
 }
 
-// brokenJob panics each time it runs.
+// brokenJob panics each time it runs, because no part handles it.
 type brokenJob struct{}
 
-func (brokenJob) step(*Machine) bool { panic("broken") }
-func (brokenJob) place() uint64      { return 0 }
+func (brokenJob) place() uint64 { return 0 }
 
 func TestIsolation_tasksRunBesideABrokenJob(t *testing.T) {
 	r := newRig(t)

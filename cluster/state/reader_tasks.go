@@ -127,7 +127,10 @@ func (rd *taskReader) Queue(namespace, name string) (queue.QueueView, bool) {
 }
 
 func (rd *taskReader) queueView(l *taskList) queue.QueueView {
-	v := queue.QueueView{Namespace: l.namespace, Name: l.name, Pending: l.pending, Scheduled: l.scheduled, Running: l.running, Dead: l.dead, DeadTTL: rd.queues.deadTTL(l)}
+	v := queue.QueueView{
+		Namespace: l.namespace, Name: l.name, DeadTTL: rd.queues.deadTTL(l),
+		Pending: l.pending, Scheduled: l.scheduled, Running: l.running, Dead: l.dead,
+	}
 	if d := rd.catalog.Get(catalog.Key{Kind: command.KindQueue, Namespace: l.namespace, Name: l.name}).Newest(); d != nil {
 		v.Paused, v.Rate = d.Attributes.Paused, queue.Rate{N: d.Attributes.RateN, Per: d.Attributes.RatePer}
 	}
@@ -274,7 +277,9 @@ const viewsAtOnce = 100
 // order of their keys. Entries may be applied between two parts, so it can miss objects that
 // are new or just deleted. The machine is locked while it calls the functions, so they must not
 // block.
-func readInParts[K comparable, V, View any](mu *sync.RWMutex, all func() map[K]V, wanted func(K, V) bool, compare func(a, b K) int, view func(V) View) (out []View) {
+func readInParts[K comparable, V, View any](
+	mu *sync.RWMutex, all func() map[K]V, wanted func(K, V) bool, compare func(a, b K) int, view func(V) View,
+) (out []View) {
 	mu.RLock()
 	keys := make([]K, 0, len(all()))
 	for k, v := range all() { // order: sorted below

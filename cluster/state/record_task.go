@@ -187,7 +187,7 @@ type replayLogRecord struct {
 	Blobs string // digests, separated by spaces
 }
 
-func (s storedReplayLog) record() replayLogRecord {
+func (s *storedReplayLog) record() replayLogRecord {
 	if s.size == 0 {
 		return replayLogRecord{}
 	}

@@ -280,7 +280,8 @@ func (sc *schedules) beginTick(s *schedule, tick int64, id queue.ID, meta []byte
 
 func (sc *schedules) beginPlan(s *schedule, plan *command.NewRun, tick int64) *command.Result {
 	if plan.Workflow != "" {
-		_, refused := sc.workflows.enqueue(&command.StartRun{Namespace: s.name.Namespace, Workflow: plan.Workflow, ID: plan.ID, LogicalDate: tick, Meta: plan.Meta}, nil)
+		start := &command.StartRun{Namespace: s.name.Namespace, Workflow: plan.Workflow, ID: plan.ID, LogicalDate: tick, Meta: plan.Meta}
+		_, refused := sc.workflows.enqueue(start, nil)
 		return refused
 	}
 	if refused := sc.admission.admitRun(plan, true); refused != nil {

@@ -216,7 +216,8 @@ func (ws *workflows) reopen(c *command.ClearNodes) (*run, *command.Result) {
 		return nil, command.Refuse(command.CodeConflict, "run_mismatch", c.ID)
 	}
 	code, specs, refused := ws.repairCode(v.Namespace, p, c.Code)
-	if refused := cmp.Or(p.admitMark(c), refused, ws.admission.admitStopped(v.Namespace, specs), ws.admission.admitWorkflowRun(v.Namespace, p, specs, v.Meta)); refused != nil {
+	refused = cmp.Or(p.admitMark(c), refused, ws.admission.admitStopped(v.Namespace, specs), ws.admission.admitWorkflowRun(v.Namespace, p, specs, v.Meta))
+	if refused != nil {
 		return nil, refused
 	}
 	l := ws.runTable.runQueueOf(runQueueName{v.Namespace, v.Workflow, v.Backfill})

@@ -139,7 +139,7 @@ func escape(t *testing.T, env *Environment, skip ...string) string {
 	h := newHost(t, withScripts, func(c *Config) {
 		c.Executable, _ = os.Executable()
 		c.SandboxArgs = append([]string{"escaped-child", c.CacheDir}, skip...)
-		c.Logger = slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		c.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == "reason" && len(reports) == 0 {
 				reports <- a.Value.String()
 			}

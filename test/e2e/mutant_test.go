@@ -59,7 +59,8 @@ var mutants = []mutant{
 		"TestScheduleOutlivesKills", "has no run"},
 	{"a stale result is refused", []change{
 		{"cluster/state/attempts.go",
-			"t == nil || t.assignment == nil || t.assignment.fence != r.Fence {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		as.entry.Spend()\n" +
+			"t == nil || t.assignment == nil || t.assignment.fence != r.Fence {\n" +
+				"			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		as.entry.Spend()\n" +
 				"		as.applyOutcome",
 			"t == nil || t.assignment == nil {\n			out.Refused = append(out.Refused, uint32(i))\n			continue\n		}\n		as.entry.Spend()\n		as.applyOutcome"},
 	}, "TestNewIncarnationEndsTheOldSession ./cluster/state", "was accepted"},

@@ -70,7 +70,7 @@ func (a *App) Exit(ctx context.Context, err error) int {
 	}
 	report := a.Explain(ctx, err)
 	for cause := err; cause != nil; cause = errors.Unwrap(cause) {
-		if hinted, ok := cause.(hinter); ok { //nolint:errorlint // the loop unwraps, to find all of them
+		if hinted, ok := cause.(hinter); ok { // the loop unwraps, to find all of them
 			report.Details = append(report.Details, hinted.Hints()...)
 		}
 	}

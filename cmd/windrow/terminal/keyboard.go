@@ -8,8 +8,8 @@ import (
 	"golang.org/x/term"
 )
 
-// keyboard reads single keys from the terminal, without Enter.
-type keyboard struct {
+// Keyboard reads single keys from the terminal, without Enter.
+type Keyboard struct {
 	Pressed <-chan byte // closed if the terminal is gone
 	Close   func()
 }
@@ -20,8 +20,8 @@ const InterruptKey = 3
 // OpenKeyboard changes the mode of the terminal until close is called. Systems that
 // cannot interrupt a read from a terminal have no keys but Ctrl-C, which is a signal
 // there.
-func OpenKeyboard() *keyboard {
-	none := &keyboard{Close: func() {}}
+func OpenKeyboard() *Keyboard {
+	none := &Keyboard{Close: func() {}}
 	tty, err := os.OpenFile("/dev/tty", os.O_RDONLY, 0)
 	if err != nil {
 		return none
@@ -50,7 +50,7 @@ func OpenKeyboard() *keyboard {
 			}
 		}
 	})
-	return &keyboard{Pressed: pressed, Close: func() {
+	return &Keyboard{Pressed: pressed, Close: func() {
 		close(stop)
 		_ = tty.SetReadDeadline(time.Unix(1, 0)) // ends the read; it worked before
 		reader.Wait()

@@ -104,22 +104,22 @@ func (s Screen) Width() int {
 	return columns
 }
 
-// colour is a parameter of the escape sequence that changes the look of text. The
+// Colour is a parameter of the escape sequence that changes the look of text. The
 // terminal's theme chooses the actual colours.
-type colour string
+type Colour string
 
 const (
-	plainText colour = ""
-	Bold      colour = "1"
-	Red       colour = "31"
-	Green     colour = "32"
-	Yellow    colour = "33"
-	cyan      colour = "36"
-	grey      colour = "90"
+	plainText Colour = ""
+	Bold      Colour = "1"
+	Red       Colour = "31"
+	Green     Colour = "32"
+	Yellow    Colour = "33"
+	cyan      Colour = "36"
+	grey      Colour = "90"
 )
 
 // Paint colours text if the terminal shows colours.
-func (s Screen) Paint(c colour, text string) string {
+func (s Screen) Paint(c Colour, text string) string {
 	if !s.colours || c == plainText || text == "" {
 		return text
 	}
@@ -136,7 +136,7 @@ func StateName(state string) string {
 
 // stateColours contains the colours of the states of tasks, runs, queues, workers
 // and nodes.
-var stateColours = map[string]colour{
+var stateColours = map[string]Colour{
 	wire.StateSuccess: Green, "ready": Green, "leader": Green,
 	wire.StateStarted: cyan, wire.StateReceived: cyan, wire.RunRunning: cyan,
 	wire.StateRetry: Yellow, "paused": Yellow, "draining": Yellow, "drained": Yellow, "silent": Yellow, "joining": Yellow, "warning": Yellow,
@@ -146,7 +146,7 @@ var stateColours = map[string]colour{
 
 // StateColour returns the colour of a state. After a comma or a space, the text
 // can contain details, of which a colour of their own wins: "running, paused".
-func StateColour(text string) colour {
+func StateColour(text string) Colour {
 	found := plainText
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,()", r) }) {
 		if c, ok := stateColours[word]; ok {

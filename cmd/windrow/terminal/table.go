@@ -63,7 +63,7 @@ func (t *Table) Write(w io.Writer, s Screen) error {
 // Format adds the lines of the table to b.
 func (t *Table) Format(b *strings.Builder, s Screen) {
 	widths := t.Widths(s.Width())
-	t.line(b, widths, t.Heads, func(int, string) colour { return Bold }, s)
+	t.line(b, widths, t.Heads, func(int, string) Colour { return Bold }, s)
 	for _, row := range t.Rows {
 		t.line(b, widths, row, t.cellColour, s)
 	}
@@ -71,14 +71,14 @@ func (t *Table) Format(b *strings.Builder, s Screen) {
 
 // cellColour highlights states. An error of a failed task needs no colour, because
 // its state has one.
-func (t *Table) cellColour(column int, text string) colour {
+func (t *Table) cellColour(column int, text string) Colour {
 	if t.Heads[column] == "STATE" {
 		return StateColour(text)
 	}
 	return plainText
 }
 
-func (t *Table) line(b *strings.Builder, widths []int, row []string, colourOf func(int, string) colour, s Screen) {
+func (t *Table) line(b *strings.Builder, widths []int, row []string, colourOf func(int, string) Colour, s Screen) {
 	var text strings.Builder
 	last := len(widths) - 1
 	for last > 0 && widths[last] == 0 {
