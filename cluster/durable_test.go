@@ -275,7 +275,7 @@ func TestLogIsNotCutPastTheStore(t *testing.T) {
 	if err := s.logs.DeleteRange(1, 3); err == nil {
 		t.Fatal("cut without any snapshot")
 	}
-	if err := s.snapshot(0); err != nil {
+	if err := s.compactor.snapshot(0); err != nil {
 		t.Fatal(err)
 	}
 	meta, _ := s.snapshots.Newest()

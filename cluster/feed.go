@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -128,39 +130,48 @@ func (h *hints) take() commitHint {
 	return h.newest
 }
 
-// listenCommits keeps a stream open to the current leader.
-func (n *Node) listenCommits() {
+// commitListener is the follower's side: it receives the leader's hints and
+// passes them to Raft.
+type commitListener struct {
+	hints     *hints
+	net       *peer.Net
+	raft      *raft.Raft
+	logs      raft.LogStore
+	transport *transport
+	log       *slog.Logger
+	work      *sync.WaitGroup
+}
+
+// listen keeps a stream open to the current leader, until ctx ends.
+func (c *commitListener) listen(ctx context.Context, leadership leadershipFunc) {
 	for {
-		l, changed := n.Leadership()
+		var retry <-chan time.Time
+		l, changed := leadership()
 		if !l.Self && l.Addr != "" {
-			n.hearCommits(l, changed)
+			c.hear(ctx, l, changed)
+			retry = time.After(retryPause)
 		}
-		if l.Self || l.Addr == "" {
-			select {
-			case <-changed:
-			case <-n.ctx.Done():
-				return
-			}
-			continue
-		}
-		if n.waitLeader(n.ctx, changed) != nil {
+		select {
+		case <-changed:
+		case <-retry:
+		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// hearCommits receives the hints of one leader until the leadership changes.
-func (n *Node) hearCommits(l Leadership, changed <-chan struct{}) {
-	ctx, cancel := context.WithCancel(n.ctx)
+// hear receives the hints of one leader until the leadership changes.
+func (c *commitListener) hear(ctx context.Context, l Leadership, changed <-chan struct{}) {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	n.work.Go(func() {
+	c.work.Go(func() {
 		select {
 		case <-changed:
 			cancel()
 		case <-ctx.Done():
 		}
 	})
-	s, err := n.cfg.Net.Dial(ctx, l.Addr, streamCommits)
+	s, err := c.net.Dial(ctx, l.Addr, streamCommits)
 	if err != nil {
 		return
 	}
@@ -174,10 +185,10 @@ func (n *Node) hearCommits(l Leadership, changed <-chan struct{}) {
 		}
 		term, index, err := readHint(b)
 		if err != nil {
-			n.log.Warn("commit of another node", "error", err)
+			c.log.Warn("commit of another node", "error", err)
 			return
 		}
-		n.hints.hear(commitHint{leader: l, term: term, index: index})
+		c.hints.hear(commitHint{leader: l, term: term, index: index})
 	}
 }
 
@@ -197,16 +208,16 @@ func readHint(b []byte) (term, index uint64, err error) {
 // leader could have sent the same request itself. It has the leader's term, and
 // the entry in this log must have the same term. So everything up to this entry
 // is equal to the leader's log.
-func (n *Node) passHintsToRaft() {
+func (c *commitListener) passHintsToRaft(ctx context.Context) {
 	for {
 		select {
-		case <-n.hints.wake:
-		case <-n.ctx.Done():
+		case <-c.hints.wake:
+		case <-ctx.Done():
 			return
 		}
-		h := n.hints.take()
-		if err := n.commitUpTo(h); err != nil && n.ctx.Err() == nil {
-			n.log.Debug("forward a commit", "index", h.index, "error", err)
+		h := c.hints.take()
+		if err := c.commitUpTo(h); err != nil && ctx.Err() == nil {
+			c.log.Debug("forward a commit", "index", h.index, "error", err)
 		}
 	}
 }
@@ -216,18 +227,18 @@ var (
 	errHintLeader = errors.New("the leader has changed")
 )
 
-func (n *Node) commitUpTo(h commitHint) error {
-	if h.term == 0 || n.raft.CommitIndex() >= h.index || n.raft.State() != raft.Follower {
+func (c *commitListener) commitUpTo(h commitHint) error {
+	if h.term == 0 || c.raft.CommitIndex() >= h.index || c.raft.State() != raft.Follower {
 		return nil
 	}
 	var l raft.Log
-	if err := n.logs.GetLog(h.index, &l); err != nil {
+	if err := c.logs.GetLog(h.index, &l); err != nil {
 		return err
 	}
 	if l.Term != h.term {
 		return errHintTerm
 	}
-	addr, id := n.raft.LeaderWithID() // Raft's id has the incarnation; with another one, it would see a new leader
+	addr, id := c.raft.LeaderWithID() // Raft's id has the incarnation; with another one, it would see a new leader
 	if nodeOf(id) != h.leader.ID {
 		return errHintLeader
 	}
@@ -236,5 +247,5 @@ func (n *Node) commitUpTo(h commitHint) error {
 		Term:         h.term,
 		PrevLogEntry: h.index, PrevLogTerm: h.term, LeaderCommitIndex: h.index,
 	}
-	return n.transport.toSelf(request)
+	return c.transport.toSelf(request)
 }

@@ -45,7 +45,7 @@ func (n *Node) identify() error {
 	}
 	var logged *string
 	if old && n.cfg.Folder.Cluster() == (peer.ClusterID{}) { // the log exists, but the identity file was lost
-		conf, err := n.storedConfiguration()
+		conf, err := storedConfiguration(n.logs, n.snapshots)
 		if err != nil {
 			return err
 		}

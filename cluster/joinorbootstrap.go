@@ -287,3 +287,38 @@ func (n *Node) invite(s raft.Server) error {
 	_, err := ask[struct{}](ctx, n, string(s.Address), callInvite, invitation{Addr: n.cfg.RaftAddr})
 	return err
 }
+
+// logNoCluster logs why this server has no cluster yet, and how to fix it.
+func (n *Node) logNoCluster(g *bootstrapper, r *joinRound) {
+	own := g.message()
+	var known []string
+	for _, f := range own.Known {
+		known = append(known, f.ID)
+	}
+	attrs := []any{"servers", strings.Join(known, ",")}
+	text := "waiting for a cluster"
+	switch {
+	case r.members > 0:
+		text = "waiting to be admitted to the cluster"
+		attrs = append(attrs, "fix", "if most of its servers have lost their data, see \"Recover a lost majority\" in docs/cluster.md")
+	case g.existing.Load():
+		text = "waiting for the existing cluster"
+		attrs = append(attrs, "fix", "start its servers and list them in --join. To create a new cluster instead, empty the data directory and restart this server")
+	case own.Expect == 1:
+		text = "waiting for the other servers in --join, which may have a cluster"
+		attrs = append(attrs, "others", strings.Join(r.others, ","), "fix", "start their cluster, or remove them from --join to create a cluster alone")
+	case own.Expect > 0:
+		attrs = append(attrs, "expected", own.Expect)
+		text = "waiting for more servers to create a cluster"
+	case len(r.faults) == 0:
+		attrs = append(attrs, "fix", "set --bootstrap-expect to the number of servers on one of them")
+	}
+	var problems []string
+	for _, f := range r.faults {
+		problems = append(problems, f.addr+": "+Brief(f.err)+n.cfg.Explain(n.ctx, f.addr))
+	}
+	if len(problems) > 0 {
+		attrs = append(attrs, "problems", strings.Join(problems, "; "))
+	}
+	n.log.Warn(text, attrs...) //nolint:sloglint // the text is one of few constants
+}

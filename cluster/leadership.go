@@ -20,6 +20,9 @@ type Leadership struct {
 	ID, Addr string
 }
 
+// leadershipFunc is [Node.Leadership], for the parts of a node that follow it.
+type leadershipFunc func() (Leadership, <-chan struct{})
+
 // Leadership returns the current leadership, and a channel that is closed when
 // it changes.
 func (n *Node) Leadership() (Leadership, <-chan struct{}) {
@@ -110,7 +113,7 @@ func (n *Node) lead() {
 		n.work.Go(n.stepAside)
 		return
 	}
-	n.startTime()
+	n.timekeeper.start(n.ctx, n.state.Time())
 	if n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
 		return
 	}

@@ -44,6 +44,10 @@ type Node struct {
 	admitted atomic.Bool // the node has a log, or the leader has added it
 	complete atomic.Bool // see Complete
 
+	timekeeper *timekeeper
+	compactor  *compactor
+	commits    *commitListener
+
 	wrong    atomic.Bool            // this node's state differs from the majority's
 	disputed atomic.Pointer[string] // how the states differ if none has a majority; set on the leader
 
@@ -92,12 +96,24 @@ func Start(cfg Config) (*Node, error) {
 		n.cancel(ErrClosed)
 		return nil, errors.Join(err, n.closeFiles())
 	}
+	n.timekeeper = &timekeeper{
+		id: n.id, clock: n.clock, net: cfg.Net, log: n.log, work: &n.work,
+		servers: n.servers, jumped: cfg.ClockJumped,
+	}
+	n.compactor = &compactor{
+		raft: n.raft, logs: n.logs, snapshots: n.snapshots, log: n.log,
+		snapshotBytes: cfg.SnapshotBytes, trailingBytes: cfg.TrailingBytes,
+	}
+	n.commits = &commitListener{
+		hints: n.hints, net: cfg.Net, raft: n.raft, logs: n.logs, transport: n.transport,
+		log: n.log, work: &n.work,
+	}
 	n.proposer.run(n.ctx, &n.work)
 	n.work.Go(n.watchLeadership)
-	n.work.Go(n.compact)
-	n.work.Go(n.keepTime)
-	n.work.Go(n.listenCommits)
-	n.work.Go(n.passHintsToRaft)
+	n.work.Go(func() { n.compactor.run(n.ctx) })
+	n.work.Go(func() { n.timekeeper.run(n.ctx, n.Leadership) })
+	n.work.Go(func() { n.commits.listen(n.ctx, n.Leadership) })
+	n.work.Go(func() { n.commits.passHintsToRaft(n.ctx) })
 	n.serve()
 	n.work.Go(n.ensureMembership)
 	n.work.Go(n.watchMembership)
@@ -157,7 +173,7 @@ func (n *Node) open() error {
 	conf.LeaderLeaseTimeout, conf.CommitTimeout = scaled(leaseTimeout), n.cfg.commitTimeout
 	conf.MaxAppendEntries, conf.BatchApplyCh = appendEntries, true
 	conf.NoSnapshotRestoreOnStart = true
-	conf.SnapshotThreshold, conf.SnapshotInterval = ^uint64(0), neverInterval // compact takes the snapshots instead
+	conf.SnapshotThreshold, conf.SnapshotInterval = ^uint64(0), neverInterval // the compactor takes the snapshots instead
 	conf.ShutdownOnRemove = false
 	conf.NotifyCh = n.notify
 	conf.NoLegacyTelemetry = true
@@ -318,7 +334,7 @@ func (n *Node) close(patience context.Context) error {
 	n.confirms.close()
 	n.reads.close()
 	n.quiesce()
-	if err := inTime(func() error { return n.snapshot(finalSnapshot) }); err != nil {
+	if err := inTime(func() error { return n.compactor.snapshot(finalSnapshot) }); err != nil {
 		n.log.Warn("final snapshot", "error", err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeLimit)

@@ -126,13 +126,13 @@ func TestForgedCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := f.raft.LastIndex()
-	if err := f.commitUpTo(commitHint{term: 99, index: last + 5}); err == nil {
+	if err := f.commits.commitUpTo(commitHint{term: 99, index: last + 5}); err == nil {
 		t.Error("a commit of an entry that is not here was passed on")
 	}
 	if err := f.logs.StoreLog(&raft.Log{Index: last + 1, Term: 2, Type: raft.LogCommand}); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.commitUpTo(commitHint{term: 3, index: last + 1}); !errors.Is(err, errHintTerm) {
+	if err := f.commits.commitUpTo(commitHint{term: 3, index: last + 1}); !errors.Is(err, errHintTerm) {
 		t.Errorf("a commit of another term's entry: %v", err)
 	}
 }
@@ -360,7 +360,7 @@ func TestClusterTime(t *testing.T) {
 	}
 	i := slices.Index(c, lead)
 	offsets[i].Store(int64(time.Hour))
-	if lead.checkClock(t.Context(), patience, clock.JumpWhileUp) {
+	if lead.timekeeper.checkClock(t.Context(), patience, clock.JumpWhileUp) {
 		t.Fatal("one server's clock was taken for a majority's")
 	}
 	if a := ahead(); a > time.Minute {

@@ -54,9 +54,11 @@ func (n *Node) recoverServers(conf *raft.Config, machine *fsm) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	if err := n.nameServers(&servers); err != nil {
+	known, err := storedConfiguration(n.logs, n.snapshots)
+	if err != nil {
 		return err
 	}
+	addIncarnations(&servers, known, n.id)
 	n.log.Warn("recovering the cluster with a new list of servers", "file", name, "servers", len(servers.Servers))
 	if err := raft.RecoverCluster(conf, recovering{machine}, n.logs, n.disk, n.snapshots, n.transport, servers); err != nil {
 		return fmt.Errorf("recover from %s: %w", name, err)
@@ -83,7 +85,7 @@ func (n *Node) checkState() error {
 	if _, err := os.Stat(n.cfg.Folder.Path("raft", recoveryName)); err == nil {
 		return n.recoverLog(have)
 	}
-	if conf, err := n.storedConfiguration(); err != nil {
+	if conf, err := storedConfiguration(n.logs, n.snapshots); err != nil {
 		return err
 	} else if len(conf.Servers) == 1 && conf.Servers[0].ID == n.id {
 		return nil // no other server can have replaced them
@@ -102,7 +104,7 @@ func (n *Node) recoverLog(applied uint64) error {
 	if err := n.state.Checkpoint(n.ctx); err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
-	known, err := n.storedConfiguration()
+	known, err := storedConfiguration(n.logs, n.snapshots)
 	if err != nil {
 		return err
 	}
@@ -118,13 +120,9 @@ func (n *Node) recoverLog(applied uint64) error {
 	return n.alignLog()
 }
 
-// nameServers adds the incarnations to the operator's list of servers. They
+// addIncarnations adds the incarnations to the operator's list of servers. They
 // come from this server's folder and from the log.
-func (n *Node) nameServers(list *raft.Configuration) error {
-	known, err := n.storedConfiguration()
-	if err != nil {
-		return err
-	}
+func addIncarnations(list *raft.Configuration, known raft.Configuration, self raft.ServerID) {
 	for i := range list.Servers {
 		s := &list.Servers[i]
 		for _, k := range known.Servers {
@@ -132,34 +130,33 @@ func (n *Node) nameServers(list *raft.Configuration) error {
 				s.ID = k.ID
 			}
 		}
-		if nodeOf(s.ID) == n.ID() {
-			s.ID = n.id
+		if nodeOf(s.ID) == nodeOf(self) {
+			s.ID = self
 		}
 	}
-	return nil
 }
 
 // storedConfiguration returns the newest list of servers on this server's disk,
 // whether committed or not.
-func (n *Node) storedConfiguration() (raft.Configuration, error) {
-	first, err := n.logs.FirstIndex()
+func storedConfiguration(logs raft.LogStore, snapshots *raftstore.Snapshots) (raft.Configuration, error) {
+	first, err := logs.FirstIndex()
 	if err != nil {
 		return raft.Configuration{}, fmt.Errorf("read log: %w", err)
 	}
-	last, err := n.logs.LastIndex()
+	last, err := logs.LastIndex()
 	if err != nil {
 		return raft.Configuration{}, fmt.Errorf("read log: %w", err)
 	}
 	for i := last; i > 0 && i >= first; i-- {
 		var l raft.Log
-		if err := n.logs.GetLog(i, &l); err != nil {
+		if err := logs.GetLog(i, &l); err != nil {
 			return raft.Configuration{}, fmt.Errorf("read log entry %d: %w", i, err)
 		}
 		if l.Type == raft.LogConfiguration {
 			return raft.DecodeConfiguration(l.Data), nil
 		}
 	}
-	meta, _ := n.snapshots.Newest()
+	meta, _ := snapshots.Newest()
 	return meta.Configuration, nil
 }
 

@@ -54,7 +54,7 @@ func (n *Node) serve() {
 	handle(callPropose, n.servePropose)
 	handle(callRead, n.serveRead)
 	handle(callTerm, n.serveTerm)
-	handle(callClock, n.serveClock)
+	handle(callClock, n.timekeeper.serveClock)
 	handle(callWhoami, n.serveWhoami)
 	handle(callBootstrap, n.serveBootstrap)
 	handle(callInvite, answering(n.serveInvite))
