@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -221,7 +222,7 @@ func (m *mutant) write(t *testing.T, root string) string {
 	if module, _, foreign := strings.Cut(m.changes[0].file, "//"); foreign {
 		return m.writeModule(t, root, dir, module)
 	}
-	replace := map[string]string{}
+	replace := engineOverlay(t)
 	for _, c := range m.changes {
 		path := filepath.Join(root, c.file)
 		replace[path] = filepath.Join(dir, filepath.Base(c.file))
@@ -236,6 +237,27 @@ func (m *mutant) write(t *testing.T, root string) string {
 		t.Fatal(err)
 	}
 	return overlay
+}
+
+// engineOverlay returns the files that make replaces to patch wazero. Go takes
+// only one overlay, so a mutant's has to include them.
+func engineOverlay(t *testing.T) map[string]string {
+	t.Helper()
+	overlay := struct{ Replace map[string]string }{Replace: map[string]string{}}
+	for flag := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
+		path, ok := strings.CutPrefix(flag, "-overlay=")
+		if !ok {
+			continue
+		}
+		b, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := json.Unmarshal(b, &overlay); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return overlay.Replace
 }
 
 // writeModule copies another Go module, because an overlay cannot change its
@@ -261,7 +283,8 @@ func (m *mutant) writeModule(t *testing.T, root, dir, module string) string {
 		c.make(t, path, path)
 	}
 	for _, name := range []string{"go.mod", "go.sum"} {
-		b, err := os.ReadFile(filepath.Join(root, name))
+		path := filepath.Join(root, name)
+		b, err := os.ReadFile(cmp.Or(engineOverlay(t)[path], path))
 		if err != nil {
 			t.Fatal(err)
 		}

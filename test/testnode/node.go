@@ -81,7 +81,7 @@ func Start(t testing.TB, flags ...string) *Node {
 // Args returns the arguments with which the node starts.
 func (n *Node) Args() []string {
 	args := append([]string{"--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr}, n.Flags...)
-	if !checkout.UnderMake() || os.Getenv(OverlayEnv) != "" { // the overlay of a mutant replaces the one with our patches
+	if !checkout.UnderMake() {
 		args = append(args, "--allow-weak-sandbox")
 	}
 	return args
