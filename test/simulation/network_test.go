@@ -178,10 +178,23 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, &net.OpError{Op: "write", Err: net.ErrClosed}
 	case c.reset:
 		return 0, &net.OpError{Op: "write", Err: syscall.EPIPE}
-	case !c.other.closed && len(b) > 0:
+	case c.other.closed:
+		// As in TCP, this write succeeds, and the answer to it fails the next one.
+		c.reset = c.closeHasArrived()
+	case len(b) > 0:
 		c.other.deliver(append([]byte{}, b...))
 	}
 	return len(b), nil
+}
+
+// closeHasArrived reports whether this machine can know that the other side has
+// closed the connection, although nobody has read up to its end.
+func (c *conn) closeHasArrived() bool {
+	if c.owner.net.cuts[link{c.other.owner.machine, c.owner.machine}] > 0 {
+		return false
+	}
+	end := c.received[len(c.received)-1] // Read never removes it
+	return !time.Now().Before(end.arrives)
 }
 
 func (c *conn) Read(b []byte) (int, error) {
