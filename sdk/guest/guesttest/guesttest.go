@@ -63,7 +63,7 @@ func Run(t testing.TB, task string, input any, options ...Option) *Attempt {
 	t.Helper()
 	manifest := Manifest(t)
 	if manifest.Task(task) == nil {
-		t.Fatalf("this module has no task %q; its tasks are %v", task, manifest.Names())
+		t.Fatalf("this module has no task %q; its tasks are %v", task, slices.Sorted(slices.Values(manifest.Names())))
 	}
 	h := &host{call: map[string]any{"task": task, "id": DefaultID, "attempt": 1}, time: DefaultTimeout}
 	h.attempt.State, h.attempt.Shared = map[string]json.RawMessage{}, map[string]json.RawMessage{}
