@@ -115,13 +115,11 @@ describe('The web UI', () => {
       await go('code');
       await page.getByRole('button', { name: 'Upload' }).click();
       const dialog = page.getByRole('dialog', { name: 'Upload a module' });
-      await dialog
-        .getByLabel('File')
-        .setInputFiles({
-          name: 'hello.py',
-          mimeType: 'text/x-python',
-          buffer: Buffer.from('from windrow import task\n'),
-        });
+      await dialog.getByLabel('File').setInputFiles({
+        name: 'hello.py',
+        mimeType: 'text/x-python',
+        buffer: Buffer.from('from windrow import task\n'),
+      });
       await dialog.getByText('Python. This creates a new module.').waitFor();
       await dialog.getByRole('button', { name: 'Upload' }).click();
       await page.getByText('Uploaded hello, version 1, with 1 task').waitFor();
