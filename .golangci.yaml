@@ -45,6 +45,8 @@ linters:
     - usestdlibvars
     - usetesting         # t.TempDir, t.Context, t.Setenv
   settings:
+    recvcheck:
+      exclusions: ["*.decode"] # needs a pointer, like UnmarshalJSON, which the linter knows
     errcheck:
       exclude-functions:
         # A file that was only read has nothing to lose at Close.

@@ -77,7 +77,7 @@ func (r AssetRule) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON decodes a rule.
 func (r *AssetRule) UnmarshalJSON(b []byte) error { return unmarshal(b, r) }
 
-func (*AssetRule) example() string { return `an asset's name, {"all": […]} or {"any": […]}` }
+func (AssetRule) example() string { return `an asset's name, {"all": […]} or {"any": […]}` }
 
 func (r *AssetRule) decode(d *decoder) error {
 	var err error
@@ -110,7 +110,7 @@ func (r *AssetRule) decode(d *decoder) error {
 }
 
 // depth returns the number of levels of a rule. A single asset has one.
-func (r *AssetRule) depth() int {
+func (r AssetRule) depth() int {
 	deepest := 0
 	for _, parts := range [][]AssetRule{r.All, r.Any} {
 		for i := range parts {

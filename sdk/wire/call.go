@@ -267,7 +267,7 @@ type ConcurrencyKey struct {
 	Limit int `json:"limit,omitempty" range:"1,1000000" default:"1" flag:"concurrency-limit"`
 }
 
-func (*ConcurrencyKey) example() string { return `a string, or {"key": …, "limit": …}` }
+func (ConcurrencyKey) example() string { return `a string, or {"key": …, "limit": …}` }
 
 func (k *ConcurrencyKey) decode(d *decoder) error {
 	k.Limit = 1

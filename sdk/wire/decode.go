@@ -155,7 +155,7 @@ func formDecoder(t reflect.Type, f *Field) decodeFunc {
 // byMethod adapts a function that takes a pointer to the value.
 func byMethod[P any](decode func(P, *decoder) error) decodeFunc {
 	return func(d *decoder, v reflect.Value) error {
-		target, _ := v.Addr().Interface().(P)
+		target, _ := reflect.TypeAssert[P](v.Addr())
 		return decode(target, d)
 	}
 }
@@ -342,7 +342,7 @@ func layoutOf(t reflect.Type) *layout {
 	if len(l.fields) > maxFields {
 		panic("wire: too many fields in " + t.String())
 	}
-	if e, ok := reflect.New(t).Interface().(exemplified); ok {
+	if e, ok := reflect.TypeAssert[exemplified](reflect.New(t)); ok {
 		l.example = e.example()
 	}
 	for i := range l.fields {
@@ -367,7 +367,7 @@ func (d *decoder) structValue(v reflect.Value) error {
 	if err := d.fields(v); err != nil {
 		return err
 	}
-	if target, ok := v.Addr().Interface().(validator); ok {
+	if target, ok := reflect.TypeAssert[validator](v.Addr()); ok {
 		return target.validate()
 	}
 	return nil
