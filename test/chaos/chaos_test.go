@@ -96,11 +96,16 @@ func TestChaos(t *testing.T) {
 func restoreOwnBackup(t *testing.T, c *testnode.Cluster) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "backup")
-	for _, args := range [][]string{{"cluster", "backup", file}, {"cluster", "restore", "--replace", file}} {
+	steps := [][]string{
+		{"cluster", "secrets-key", "rotate"}, // gives the keys to servers whose disk was replaced
+		{"cluster", "backup", file},
+		{"cluster", "restore", "--replace", file},
+	}
+	for _, args := range steps {
 		cmd := exec.CommandContext(t.Context(), testnode.CommandLine(t), args...)
 		cmd.Env = append(os.Environ(), "WINDROW_SERVER="+c.Leader().URL(), "WINDROW_TOKEN="+c.Nodes[0].Token)
 		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("windrow %s: %v\n%s", args[0], err, out)
+			t.Fatalf("windrow %v: %v\n%s", args, err, out)
 		}
 	}
 }
