@@ -30,7 +30,7 @@ func (r *Run) Clear(nodes []uint32, all bool) {
 		r.nodes[i].queued = false
 	}
 	for i := range r.nodes {
-		if p := &r.nodes[i]; p.state == 0 && r.evaluate(uint32(i)) != Wait || p.state == queue.Pending && p.made < r.g.nodes[i].size {
+		if r.hasAction(uint32(i)) {
 			r.enqueue(uint32(i))
 		}
 	}

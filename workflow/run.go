@@ -1,6 +1,10 @@
 package workflow
 
-import "github.com/windrow-dev/windrow/queue"
+import (
+	"slices"
+
+	"github.com/windrow-dev/windrow/queue"
+)
 
 // Run is the progress of a run through its graph. Its driver executes one
 // Action after another, creates the tasks, and reports how they ended.
@@ -64,9 +68,19 @@ func NewRun(g *Graph) *Run {
 // Graph returns the graph of the run.
 func (r *Run) Graph() *Graph { return r.g }
 
-// Pending reports whether Next may return an action.
+// Pending reports whether the run has steps left. The ready set alone does not
+// tell: a node stays in it when it is marked, but not after a restart.
 func (r *Run) Pending() bool {
-	return len(r.ready) > 0 || r.cancelled && r.cancel < uint32(len(r.nodes))
+	return slices.ContainsFunc(r.ready, r.hasAction) || r.cancelled && r.cancel < uint32(len(r.nodes))
+}
+
+// hasAction reports whether a node can stop waiting, or has tasks left to create.
+func (r *Run) hasAction(n uint32) bool {
+	p := &r.nodes[n]
+	if p.state == 0 {
+		return r.evaluate(n) != Wait
+	}
+	return p.state == queue.Pending && p.made < r.g.nodes[n].size
 }
 
 // Next returns the next action, if there is one. If the action ends a node
@@ -404,8 +418,7 @@ func (r *Run) forgetIdle() {
 		if !p.queued {
 			continue
 		}
-		p.queued = (!r.cancelled || x.stays()) && // a cancelled run starts nothing new
-			(p.state == 0 && r.evaluate(uint32(i)) != Wait || p.state == queue.Pending && p.made < x.size)
+		p.queued = (!r.cancelled || x.stays()) && r.hasAction(uint32(i)) // a cancelled run starts nothing new
 		if p.queued {
 			ready = append(ready, uint32(i))
 		}
