@@ -75,7 +75,7 @@ def cancel(order_id):
 
 
 @shared_task(ignore_result=True)
-def cancel_abandoned(hours=24):
+def cancel_abandoned(hours=48):
     """Cancels the orders that nobody has paid."""
     before = timezone.now() - datetime.timedelta(hours=hours)
     old = Order.objects.filter(state__in=[Order.State.NEW, Order.State.RESERVED], created__lt=before)

@@ -47,6 +47,10 @@ class Tasks(TestCase):
 
     def test_abandoned(self):
         order = Order.objects.create(customer="bob@example.com")
+        Order.objects.update(created=timezone.now() - timedelta(days=1))  # like the sample orders
+        cancel_abandoned.delay()
+        order.refresh_from_db()
+        self.assertEqual(order.state, Order.State.NEW)
         Order.objects.update(created=timezone.now() - timedelta(days=2))
         cancel_abandoned.delay()
         order.refresh_from_db()
