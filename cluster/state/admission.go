@@ -157,7 +157,7 @@ func (ad *admission) admitQueues(specs []queue.Spec) *command.Result {
 
 // admitDescendants refuses child runs that would exceed the quota of
 // descendants.
-func (ad *admission) admitDescendants(t *task, runs ...*run) *command.Result {
+func (ad *admission) admitDescendants(t taskRef, runs ...*run) *command.Result {
 	var used, more int64
 	if f := ad.runTable.families[ad.runTable.rootOf(t)]; f != nil {
 		used = f.made

@@ -149,8 +149,7 @@ func (ad *admission) reservedForOthers(namespace string, t *task) quotaShare {
 }
 
 // missingQuota returns the quota that a node waits for.
-func (ad *admission) missingQuota(t *task) command.Quota {
-	namespace, need := t.spec.Namespace, t.extra.decision.quota
+func (ad *admission) missingQuota(namespace string, need quotaShare) command.Quota {
 	if used := ad.used(namespace).plus(ad.reserved(namespace)); ad.quotas.Admit(namespace, command.QuotaTasks, used.tasks, need.tasks) == nil &&
 		ad.quotas.Admit(namespace, command.QuotaBytes, used.bytes, need.bytes) != nil {
 		return command.QuotaBytes

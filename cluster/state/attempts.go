@@ -60,11 +60,11 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	}
 
 	t.delivery++
-	as.queues.recordSpeed(t, o)
-	as.countAttempt(t, o)
+	as.queues.recordSpeed(t.spec, o)
+	as.countAttempt(t.spec, t.ready, o)
 	as.applyRevocation(t, o, verdict.Revocation)
 	if !o.OK || o.LogLen > 0 || len(o.Progress) > 0 {
-		as.saveAttempt(t, worker, o)
+		as.saveAttempt(t.id, t.ended()+1, worker, o)
 	}
 	as.attachBlobs(t, r.Blobs)
 
@@ -72,7 +72,7 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	case !o.OK:
 		as.startFailureCallback(t, r.Runs)
 	case verdict.DropRequests:
-		*o = failedRequest(o, as.runTable.whyRevoked(t))
+		*o = failedRequest(o, as.runTable.whyRevoked(t.ref()))
 	default:
 		// Only trying shows whether the requests fit, so a rejection revises the verdict.
 		end.Rejection = as.grantRequests(t, r)
@@ -103,15 +103,15 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 
 // describeEnd collects the facts on which the verdict depends.
 func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd {
-	o, wait := &r.Outcome, t.lastWait()
+	o, wait := &r.Outcome, t.extra.lastWait()
 	end := queue.AttemptEnd{
 		Retry:           t.spec.Retry,
 		Retries:         t.retries,
 		Revoked:         t.flags&flagRevoked != 0,
 		Terminated:      t.flags&flagTerminate != 0,
-		Stopped:         as.sessions.mustStop(t),
+		Stopped:         as.sessions.mustStop(t.spec),
 		Resumed:         wait != nil,
-		CleaningUp:      t.cleansUp(),
+		CleaningUp:      t.extra.cleansUp(),
 		SawCancellation: wait != nil && (wait.cancelled || wait.shielded),
 	}
 	if !o.OK {
@@ -121,7 +121,7 @@ func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd
 	end.StartsChildren = len(r.Runs) > 0
 	end.Defers = o.Defer != nil
 	end.Waits = o.Waits()
-	end.NeedsDecision = as.runTable.needsResultDecision(t)
+	end.NeedsDecision = as.runTable.needsResultDecision(t.ref())
 	return end
 }
 
@@ -137,7 +137,7 @@ func (as *attempts) applyRevocation(t *task, o *queue.Outcome, r queue.Revocatio
 		t.flags &^= flagRevoked
 		t.ensureContinuation().revoked = true
 	case queue.RevokePropagated:
-		o.Error = as.runTable.whyRevoked(t)
+		o.Error = as.runTable.whyRevoked(t.ref())
 		o.Record = nil
 	}
 }
@@ -145,7 +145,7 @@ func (as *attempts) applyRevocation(t *task, o *queue.Outcome, r queue.Revocatio
 // endRevoked ends a task as revoked. It keeps an error of the task's own code. Otherwise it adds the
 // reason for the revoke, which the worker does not know.
 func (as *attempts) endRevoked(t *task, o *queue.Outcome, worker string) {
-	why := as.runTable.whyRevoked(t)
+	why := as.runTable.whyRevoked(t.ref())
 	if o.OK {
 		o.Fail(why)
 	} else if o.Error.Type == queue.ErrRevoked {
@@ -164,7 +164,7 @@ func (as *attempts) grantRequests(t *task, r *command.TaskResult) *queue.Error {
 	}
 	var sharing *run
 	if o.Files != "" {
-		sharing = as.sessions.runWithSharedFiles(t)
+		sharing = as.sessions.runWithSharedFiles(t.ref())
 	}
 	if e := sharing.admitFiles(&as.blobs); e != nil {
 		return e
@@ -204,7 +204,7 @@ func (as *attempts) checkRequestLimits(t *task, r *command.TaskResult) *queue.Er
 		}
 	}
 	if len(r.Runs) > 0 {
-		if e := as.runTable.tooDeep(t); e != nil {
+		if e := as.runTable.tooDeep(t.ref()); e != nil {
 			return e
 		}
 	}
@@ -219,7 +219,7 @@ func (as *attempts) checkRequestLimits(t *task, r *command.TaskResult) *queue.Er
 // startFailureCallback starts the run that the leader adds to a failed attempt. If it is
 // refused, the result of the attempt still counts.
 func (as *attempts) startFailureCallback(t *task, runs []command.NewRun) {
-	if len(runs) == 0 || t.flags&flagRevoked != 0 || as.runTable.tooDeep(t) != nil {
+	if len(runs) == 0 || t.flags&flagRevoked != 0 || as.runTable.tooDeep(t.ref()) != nil {
 		return
 	}
 	as.runs.beginChildren(t, runs)
@@ -231,12 +231,12 @@ func failedRequest(o *queue.Outcome, e *queue.Error) queue.Outcome {
 	return queue.Outcome{Error: e, Usage: o.Usage, LogLen: o.LogLen, Started: o.Started, Finished: o.Finished}
 }
 
-func (as *attempts) saveAttempt(t *task, worker string, o *queue.Outcome) {
-	a := queue.Attempt{Number: t.ended() + 1, Worker: worker, StartedAt: o.Started, FinishedAt: o.Finished,
+func (as *attempts) saveAttempt(id queue.ID, number uint32, worker string, o *queue.Outcome) {
+	a := queue.Attempt{Number: number, Worker: worker, StartedAt: o.Started, FinishedAt: o.Finished,
 		Error: o.Error, Usage: o.Usage, LogLen: o.LogLen, LogTail: o.Log, LogBlob: o.LogBlob, Progress: o.Progress}
-	as.entry.Put(keys.Attempt(t.id, a.Number), codec.Encode(&a))
+	as.entry.Put(keys.Attempt(id, number), codec.Encode(&a))
 	if a.Number > queue.MaxAttempts {
-		as.entry.Delete(keys.Attempt(t.id, a.Number-queue.MaxAttempts))
+		as.entry.Delete(keys.Attempt(id, number-queue.MaxAttempts))
 	}
 }
 

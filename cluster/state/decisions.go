@@ -44,9 +44,9 @@ func (d *pendingDecision) waitsForPerson() bool { return d.open && d.signal == "
 
 // needsResultDecision reports whether the leader must evaluate the result of a
 // successful attempt before the task can end.
-func (rt *runTable) needsResultDecision(t *task) bool {
+func (rt *runTable) needsResultDecision(t taskRef) bool {
 	r := rt.runOf(t)
-	if r == nil || !r.plan.shared || r.outdated(t) {
+	if r == nil || !r.plan.shared || r.outdated(t.id) {
 		return false
 	}
 	n, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
@@ -64,15 +64,15 @@ func (ds *decisions) decideNode(t *task, c *command.Decide) command.Result {
 			refused = ds.suspendNode(t, c.Suspend)
 		}
 		if refused != nil {
-			ds.tasks.endNode(t, &queue.Outcome{Error: refused.AsError()})
+			ds.tasks.endNode(t, &queue.Outcome{Error: refused.AsError()}, "")
 		}
 	case c.StartTask != nil && t.spec.IsNode():
-		ds.tasks.endNode(t, &queue.Outcome{Error: queue.NewError(queue.ErrFatal, "nothing_to_run")})
+		ds.tasks.endNode(t, &queue.Outcome{Error: queue.NewError(queue.ErrFatal, "nothing_to_run")}, "")
 	case c.StartTask != nil:
 		ds.beginNode(t, c.StartTask)
 	default:
 		ds.attachBlobs(t, c.Blobs)
-		ds.tasks.endNode(t, &c.Outcome)
+		ds.tasks.endNode(t, &c.Outcome, "")
 	}
 	return command.Result{}
 }
@@ -114,7 +114,7 @@ func outcomeState(o *queue.Outcome) queue.State {
 // suspendNode parks a node, without a worker slot, until the first of its
 // events. It starts the runs that the node waits for.
 func (ds *decisions) suspendNode(t *task, h *command.Suspend) *command.Result {
-	if e := ds.runTable.tooDeep(t); e != nil && len(h.Runs)+len(h.Starts)+int(h.Parts) > 0 {
+	if e := ds.runTable.tooDeep(t.ref()); e != nil && len(h.Runs)+len(h.Starts)+int(h.Parts) > 0 {
 		return command.RefuseFor(command.Code(e.Type), e.Reason)
 	}
 	ds.taskTable.starting = t
@@ -168,7 +168,7 @@ func (ds *decisions) startSuspendedRuns(t *task, h *command.Suspend) (made []que
 		if g == nil || g.dropped || g.accepted || len(g.tasks) > 0 || g.parts != h.Parts {
 			return nil, command.Refuse(command.CodeStage, "child_runs_incomplete")
 		}
-		if refused := ds.admission.admitDescendants(t, g.runs...); refused != nil {
+		if refused := ds.admission.admitDescendants(t.ref(), g.runs...); refused != nil {
 			ds.intake.drop(g)
 			return nil, refused
 		}
@@ -190,7 +190,7 @@ func (ds *decisions) startSuspendedRuns(t *task, h *command.Suspend) (made []que
 		}
 	}
 	var code runCode
-	if parent := ds.runTable.runOf(t); parent != nil && parent.workflow != nil {
+	if parent := ds.runTable.runOf(t.ref()); parent != nil && parent.workflow != nil {
 		code = parent.workflow.code
 	}
 	for i := range h.Starts {
@@ -199,7 +199,7 @@ func (ds *decisions) startSuspendedRuns(t *task, h *command.Suspend) (made []que
 			ds.runs.cancelChildren(made)
 			return nil, refused
 		}
-		if refused := ds.admission.admitDescendants(t, r); refused != nil {
+		if refused := ds.admission.admitDescendants(t.ref(), r); refused != nil {
 			ds.runs.cancelChildren(append(made, r.id))
 			return nil, refused
 		}
@@ -254,7 +254,7 @@ func (ds *decisions) answer(c *command.Answer) command.Result {
 		if c.Skip {
 			o = &queue.Outcome{Error: queue.NewError(queue.ErrSkipped, "rejected")}
 		}
-		ds.tasks.endNodeBy(t, o, by)
+		ds.tasks.endNode(t, o, by)
 		return command.Result{IDs: []queue.ID{t.id}}
 	case c.Signal == "":
 		return *command.Refuse(command.CodeConflict, "no_answer_expected", c.Task)
@@ -292,14 +292,14 @@ func (ds *decisions) waitsForSignal(r *run, name string) (first *task) {
 	return first
 }
 
-func (t *task) listens() bool {
-	return t.extra != nil && t.extra.decision != nil && t.extra.decision.open && t.extra.decision.signal != ""
+func (x *extra) listens() bool {
+	return x != nil && x.decision != nil && x.decision.open && x.decision.signal != ""
 }
 
 // takeSignal finishes a node that starts to wait if its signal is already
 // stored. It reports whether it was.
 func (ds *decisions) takeSignal(t *task) bool {
-	r := ds.runTable.runOf(t)
+	r := ds.runTable.runOf(t.ref())
 	name := t.extra.decision.signal
 	if r == nil || r.workflow == nil || name == "" {
 		return false
@@ -311,7 +311,7 @@ func (ds *decisions) takeSignal(t *task) bool {
 	result := r.workflow.signals[i].result
 	r.workflow.signals = slices.Delete(r.workflow.signals, i, i+1)
 	ds.dirty.run(r)
-	ds.tasks.endNode(t, &queue.Outcome{OK: true, Result: result})
+	ds.tasks.endNode(t, &queue.Outcome{OK: true, Result: result}, "")
 	return true
 }
 

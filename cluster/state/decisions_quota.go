@@ -125,7 +125,7 @@ func (ds *decisions) grantNext(namespace string) bool {
 		return ds.admission.checkQuotas(namespace, ds.admission.used(namespace).plus(ds.admission.reserved(namespace)), t.extra.decision.quota, quotaShare{})
 	}
 	fits := func(t *task) bool { return refuses(t) == nil }
-	if len(line) == 0 || !fits(line[0]) && !ds.isDeadlocked(line[0]) {
+	if len(line) == 0 || !fits(line[0]) && !ds.isDeadlocked(line[0].spec.Namespace, line[0].extra.decision.quota) {
 		return false
 	}
 	if at := slices.IndexFunc(line, fits); at >= 0 {
@@ -134,7 +134,7 @@ func (ds *decisions) grantNext(namespace string) bool {
 	}
 	t := line[len(line)-1]
 	refused := refuses(t)
-	ds.tasks.endNode(t, &queue.Outcome{Error: queue.NewError(string(refused.Code), "quota_deadlock", refused.Reason)})
+	ds.tasks.endNode(t, &queue.Outcome{Error: queue.NewError(string(refused.Code), "quota_deadlock", refused.Reason)}, "")
 	return true
 }
 
@@ -153,12 +153,12 @@ func (ds *decisions) decideAgain(t *task) {
 // isDeadlocked reports whether nothing can free quota for the first waiting node of a
 // namespace: no unfinished task can end before another one does, and no result expires
 // that may free the bytes that the node lacks.
-func (ds *decisions) isDeadlocked(first *task) bool {
-	s := ds.quotas.Of(first.spec.Namespace)
+func (ds *decisions) isDeadlocked(namespace string, need quotaShare) bool {
+	s := ds.quotas.Of(namespace)
 	if s.Live != s.Blocked || ds.work.pending() || len(ds.runTable.due) > 0 || slices.ContainsFunc(ds.runTable.pastsToCheck.Items(), ds.runTable.releasesHeld) {
 		return false
 	}
-	return s.Expiring == 0 || ds.admission.missingQuota(first) != command.QuotaBytes
+	return s.Expiring == 0 || ds.admission.missingQuota(namespace, need) != command.QuotaBytes
 }
 
 // blocks reports whether a task can only continue after others of its namespace:
@@ -171,6 +171,6 @@ func (t *task) blocks() bool {
 	if a := x.decision; a != nil && (a.open || a.past || a.quota != (quotaShare{})) {
 		return !a.open
 	}
-	w := t.lastWait()
+	w := t.extra.lastWait()
 	return len(x.deferral.wait) > 0 && (w == nil || len(w.signals) == 0)
 }

@@ -19,7 +19,7 @@ type family struct {
 
 // rootOf returns the task or run from which a task descends. A task that no
 // other task has started is its own root.
-func (rt *runTable) rootOf(t *task) queue.ID {
+func (rt *runTable) rootOf(t taskRef) queue.ID {
 	r := rt.runOf(t)
 	switch {
 	case r == nil:
@@ -32,15 +32,15 @@ func (rt *runTable) rootOf(t *task) queue.ID {
 
 // adopt makes r a child run of the task t.
 func (rt *runTable) adopt(t *task, r *run) {
-	r.parent, r.depth = t.id, rt.depthBelow(t)
+	r.parent, r.depth = t.id, rt.depthBelow(t.ref())
 	rt.dirty.run(r)
-	if parent := rt.runOf(t); parent != nil {
-		r.paused, r.ofFunction = r.paused || parent.paused && !t.cleansUp(), parent.ofFunction
+	if parent := rt.runOf(t.ref()); parent != nil {
+		r.paused, r.ofFunction = r.paused || parent.paused && !t.extra.cleansUp(), parent.ofFunction
 		if r.kind == command.KindItems { // in case it ends after its parent
 			r.ttl = max(r.ttl, parent.ttl)
 		}
 	}
-	r.root = rt.rootOf(t)
+	r.root = rt.rootOf(t.ref())
 	f := rt.joinFamily(r)
 	f.made += max(r.tasks, 1)
 	rt.entry.Put(keys.ByID(keys.KindFamily, f.root), f.record())

@@ -8,7 +8,6 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/throttle"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -132,9 +131,6 @@ func (in *intake) newTask(call *command.Call, s *spec) *task {
 	in.tasks.enter(t)
 	return t
 }
-
-// rankOf returns a task's rank among the tasks with its fairness key.
-func rankOf(t *task) int64 { return match.RankOf(t.ready, t.spec.Priority) }
 
 // idsOf returns the ids of the tasks and runs that a command creates.
 func idsOf(c *command.Submit) []queue.ID {

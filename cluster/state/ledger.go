@@ -221,29 +221,29 @@ func (lg *ledger) once(c command.Command, namespace string, i *command.Idempoten
 
 // countsOf returns the counts of a task's series for the current minute, or nil if the task
 // is not counted.
-func (lg *ledger) countsOf(t *task) *history.Counts {
-	if t.spec.IsNode() {
+func (lg *ledger) countsOf(s *spec) *history.Counts {
+	if s.IsNode() {
 		return nil
 	}
-	return lg.stats.Counts(&t.spec.series)
+	return lg.stats.Counts(&s.series)
 }
 
-// countAttempt counts the times of an attempt that has ended.
-func (lg *ledger) countAttempt(t *task, o *queue.Outcome) {
+// countAttempt counts how long an attempt waited after its task became ready, and how long it ran.
+func (lg *ledger) countAttempt(s *spec, ready int64, o *queue.Outcome) {
 	if o.Started != 0 && o.Finished >= o.Started {
-		lg.countsOf(t).Attempt(o.Started-t.ready, o.Finished-o.Started)
+		lg.countsOf(s).Attempt(o.Started-ready, o.Finished-o.Started)
 	}
 }
 
 // countEnd counts a task that has ended. Tasks that never ran count as nothing.
-func (lg *ledger) countEnd(t *task, state queue.State) {
+func (lg *ledger) countEnd(s *spec, state queue.State) {
 	switch state { //nolint:exhaustive // see above
 	case queue.Success:
-		lg.countsOf(t).Count(history.Success)
+		lg.countsOf(s).Count(history.Success)
 	case queue.Failure:
-		lg.countsOf(t).Count(history.Failure)
+		lg.countsOf(s).Count(history.Failure)
 	case queue.Revoked:
-		lg.countsOf(t).Count(history.Revoked)
+		lg.countsOf(s).Count(history.Revoked)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
+	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -329,7 +330,7 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 	t.By = live.By
 	t.From = live.From
 	t.size = live.Size
-	t.Rank, t.Long = rankOf(t), live.Long
+	t.Rank, t.Long = match.RankOf(t.ready, t.spec.Priority), live.Long
 	if r.needsExtra() {
 		t.extra = &extra{
 			fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,

@@ -39,7 +39,7 @@ func memoryOf(m *Machine) string {
 			if x := t.extra; x != nil {
 				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce, x.since)
 			}
-			if f := t.continuation(); f != nil {
+			if f := t.extra.continuationOrNil(); f != nil {
 				fmt.Fprintf(&b, "    function %v %v %v %+v %d %v\n", f.record.digests(), f.failed.digests(), f.inbox, f.wait, f.skipped, f.revoked)
 			}
 			for _, h := range m.runTable.heldBy[t.id] {

@@ -288,8 +288,8 @@ func (qs *queues) claimOf(t *task) *limit.Claim {
 
 // runLimit returns the limiter for concurrent tasks of a workflow run, or nil.
 func (qs *queues) runLimit(t *task) *limit.Limiter {
-	r := qs.runTable.runOf(t)
-	if r == nil || r.workflow == nil || r.workflow.doc.Workflow.MaxTasks == 0 || t.spec.IsNode() || t.flags&flagDead != 0 || r.outdated(t) {
+	r := qs.runTable.runOf(t.ref())
+	if r == nil || r.workflow == nil || r.workflow.doc.Workflow.MaxTasks == 0 || t.spec.IsNode() || t.flags&flagDead != 0 || r.outdated(t.id) {
 		return nil
 	}
 	l := qs.limits.Need(limit.Name{Kind: limit.Run, Namespace: r.namespace, Name: r.id.String()})
@@ -397,7 +397,7 @@ func (qs *queues) listen(t *task) {
 	if d := t.extra.decision; d != nil && d.waitsForPerson() {
 		qs.taskTable.approvals[t.id] = t
 	}
-	if r := qs.runTable.runOf(t); r != nil && r.workflow != nil && t.listens() {
+	if r := qs.runTable.runOf(t.ref()); r != nil && r.workflow != nil && t.extra.listens() {
 		if r.workflow.listeners == nil {
 			r.workflow.listeners = map[string][]*task{}
 		}
@@ -409,7 +409,7 @@ func (qs *queues) listen(t *task) {
 // unlisten undoes listen.
 func (qs *queues) unlisten(t *task) {
 	delete(qs.taskTable.approvals, t.id)
-	if r := qs.runTable.runOf(t); r != nil && r.workflow != nil && t.listens() {
+	if r := qs.runTable.runOf(t.ref()); r != nil && r.workflow != nil && t.extra.listens() {
 		name := t.extra.decision.signal
 		list := slices.DeleteFunc(r.workflow.listeners[name], func(o *task) bool { return o == t })
 		r.workflow.listeners[name] = list

@@ -42,16 +42,16 @@ func (qs *queues) adoptLimits(t *task) {
 
 // recordSpeed records whether an attempt was quick. An attempt that fails quickly
 // is ignored, because it says nothing about normal attempts.
-func (qs *queues) recordSpeed(t *task, o *queue.Outcome) {
-	quick, was := o.Usage.WallNanos < match.Quick, t.spec.speedHint.Limit == 1
+func (qs *queues) recordSpeed(s *spec, o *queue.Outcome) {
+	quick, was := o.Usage.WallNanos < match.Quick, s.speedHint.Limit == 1
 	if quick == was || quick && !o.OK {
 		return
 	}
-	t.spec.speedHint.Limit = 0
+	s.speedHint.Limit = 0
 	if quick {
-		t.spec.speedHint.Limit = 1
+		s.speedHint.Limit = 1
 	}
-	qs.LimiterChanged(t.spec.speedHint)
+	qs.LimiterChanged(s.speedHint)
 }
 
 // speedHintName names the record that stores whether the last attempt of a task was

@@ -279,7 +279,7 @@ func (rd *runReader) RunVersions(id queue.ID) (list command.Versions) {
 	}
 	for t := rd.taskTable.byID[id]; t != nil; {
 		add(t.spec.module)
-		r := rd.runTable.runOf(t)
+		r := rd.runTable.runOf(t.ref())
 		if r == nil {
 			break
 		}

@@ -60,9 +60,9 @@ func (rd *taskReader) waitsFor(t *task) string {
 	case t.assignment != nil || t.flags&flagDead != 0:
 		return ""
 	case t.held():
-		return rd.heldFor(t)
-	case t.state == queue.Deferred && t.lastWait() != nil && len(t.lastWait().signals) > 0:
-		return "signal " + strings.Join(t.lastWait().signals, ", ")
+		return rd.heldFor(t.spec.Namespace, t.extra)
+	case t.state == queue.Deferred && t.extra.lastWait() != nil && len(t.extra.lastWait().signals) > 0:
+		return "signal " + strings.Join(t.extra.lastWait().signals, ", ")
 	case t.state == queue.Deferred && (len(t.extra.deferral.wait) > 0 || t.extra.deferral.decide):
 		return "runs"
 	case t.Where == match.Out:
@@ -78,14 +78,14 @@ func (rd *taskReader) waitsFor(t *task) string {
 }
 
 // heldFor returns what a workflow's node waits for after the leader's decision.
-func (rd *taskReader) heldFor(t *task) string {
-	switch x := t.extra; {
+func (rd *taskReader) heldFor(namespace string, x *extra) string {
+	switch {
 	case x.decision.past:
 		return "the run before"
 	case x.deferral.decide:
 		return queue.WaitsForDecision
 	case x.decision.quota != (quotaShare{}):
-		return "quota " + rd.admission.missingQuota(t).String()
+		return "quota " + rd.admission.missingQuota(namespace, x.decision.quota).String()
 	case x.decision.signal != "":
 		return "signal " + x.decision.signal
 	case x.decision.open:
@@ -455,8 +455,8 @@ func (rd *taskReader) Continuation(id queue.ID) (c Continuation) {
 	if t == nil {
 		return c
 	}
-	f := cmp.Or(t.continuation(), &continuation{})
-	c = Continuation{Namespace: t.spec.Namespace, Deferred: t.deferrals() > 0, Recorded: f.record.size > 0}
+	f := cmp.Or(t.extra.continuationOrNil(), &continuation{})
+	c = Continuation{Namespace: t.spec.Namespace, Deferred: t.extra.deferrals() > 0, Recorded: f.record.size > 0}
 	if w := f.wait; w != nil {
 		c.Waited = true
 		c.Runs = w.runs

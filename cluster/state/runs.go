@@ -240,7 +240,7 @@ func (rs *runs) beginChildren(t *task, children []command.NewRun) *command.Resul
 	if refused != nil {
 		return refused
 	}
-	if refused := rs.admission.admitDescendants(t, runs...); refused != nil {
+	if refused := rs.admission.admitDescendants(t.ref(), runs...); refused != nil {
 		for _, r := range runs {
 			rs.dropRun(r)
 		}
@@ -280,7 +280,7 @@ func (rs *runs) notifyWaiters(r *run) {
 		d := t.extra.deferral
 		d.wait = slices.DeleteFunc(d.wait, func(id queue.ID) bool { return id == r.id })
 		rs.dirty.task(t)
-		if w := t.lastWait(); len(d.wait) == 0 || w != nil && w.any {
+		if w := t.extra.lastWait(); len(d.wait) == 0 || w != nil && w.any {
 			rs.entry.Spend()
 			rs.tasks.awaitedRunsEnded(t)
 		}

@@ -249,7 +249,7 @@ func (rt *runTable) forgetHeldBack(t *task) {
 	if t.extra == nil || t.extra.decision == nil || !t.extra.decision.past {
 		return
 	}
-	if r := rt.runOf(t); r != nil {
+	if r := rt.runOf(t.ref()); r != nil {
 		if own, _ := rt.pastOf(r); own != nil {
 			own.held = slices.DeleteFunc(own.held, func(o *task) bool { return o == t })
 			own.unfollow()
@@ -295,7 +295,7 @@ func (rt *runTable) loadPast(key, v []byte) error {
 func (rt *runTable) loadHeldBack(tasks []*task) {
 	for _, t := range tasks {
 		if t.extra != nil && t.extra.decision != nil && t.extra.decision.past {
-			if own, _ := rt.pastOf(rt.runOf(t)); own != nil {
+			if own, _ := rt.pastOf(rt.runOf(t.ref())); own != nil {
 				own.held = append(own.held, t)
 			}
 		}

@@ -127,7 +127,7 @@ func (rs *runs) expireOrHold(r *run, tasks uint32) {
 	}
 	table.addHeld(&heldRun{r.id, t.id, r.due, tasks})
 	rs.entry.Put(keys.ByID(keys.KindHeldRun, r.id), codec.Encode(&heldRunRecord{ID: r.id, Holder: t.id, Due: r.due, Tasks: tasks}))
-	if list, wait := table.heldBy[t.id], t.lastWait(); len(list) > maxHeldRuns {
+	if list, wait := table.heldBy[t.id], t.extra.lastWait(); len(list) > maxHeldRuns {
 		oldest := slices.IndexFunc(list, func(h *heldRun) bool { return wait == nil || !slices.Contains(wait.runs, h.id) })
 		table.release(list[max(oldest, 0)])
 	}

@@ -228,7 +228,7 @@ func (rs *runs) revokeMany(c *command.RevokeMany) command.Result {
 		// Revoking a task again only has an effect if it now terminates the running attempt.
 		escalates := c.Terminate && t.assignment != nil && t.flags&flagTerminate == 0
 		redundant := t.flags&flagRevoked != 0 && !escalates
-		if redundant || t.cleansUp() && !c.Terminate {
+		if redundant || t.extra.cleansUp() && !c.Terminate {
 			out.Refused = append(out.Refused, uint32(i))
 		}
 		rs.entry.Spend()

@@ -40,9 +40,9 @@ func (rs *runs) signal(c *command.SignalTask) command.Result {
 		return *command.Refuse(command.CodeConflict, "signal_without_code", c.ID)
 	}
 	s := taskSignal{c.Name, 1, int64(len(c.Name) + len(c.Value))}
-	w := t.lastWait()
+	w := t.extra.lastWait()
 	awaited := w != nil && t.state == queue.Deferred && slices.Contains(w.signals, c.Name) // others in a full inbox must not keep it out
-	if f := t.continuation(); f != nil && len(f.inbox) > 0 {
+	if f := t.extra.continuationOrNil(); f != nil && len(f.inbox) > 0 {
 		room := len(f.inbox) < maxSignals && f.inboxSize()+s.size <= queue.MaxSignals
 		if !room && (!awaited || len(f.inbox) >= 2*maxSignals) {
 			return *command.Refuse(command.CodeConflict, "inbox_full", c.ID, maxSignals, queue.MaxSignals>>10)
@@ -78,7 +78,7 @@ func (f *continuation) chooseSignal() bool {
 	return i >= 0
 }
 
-func (f *continuation) dropSignals(lg *ledger, t *task, selected func(taskSignal) bool) {
+func (f *continuation) dropSignals(lg *ledger, t taskRef, selected func(taskSignal) bool) {
 	for _, s := range f.inbox {
 		if selected(s) {
 			s.drop(lg, t.spec.Namespace, t.id)

@@ -82,7 +82,7 @@ func (rs *runs) advanceCancelled(r *run) bool {
 		if t != nil && t.flags&(flagDead|flagRevoked) == 0 {
 			rs.entry.Spend()
 			r.revoking.at++
-			rs.tasks.revokeTask(t, t.lastWait() == nil) // a function that has waited cleans up
+			rs.tasks.revokeTask(t, t.extra.lastWait() == nil) // a function that has waited cleans up
 			return true
 		}
 	}
@@ -125,7 +125,7 @@ func (rs *runs) makeNodeTask(r *run, s workflow.Action) {
 	t.flags |= flagRun
 	rs.tasks.enter(t)
 	rs.passSignals(r, t)
-	rs.countsOf(t).Count(history.Submitted)
+	rs.countsOf(t.spec).Count(history.Submitted)
 	if taken {
 		rs.entry.Spend()
 		rs.tasks.end(t, queue.Failure, &queue.Outcome{Error: queue.NewError(string(command.CodeDuplicate), "unique_key_taken", of.options.UniqueKey)}, "")
@@ -195,14 +195,14 @@ func (rs *runs) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.E
 }
 
 // runTaskSucceeded records the asset events of a task's node, and skips the nodes that the task has named.
-func (rs *runs) runTaskSucceeded(r *run, t *task, skip []uint32) {
-	rs.recordOutletEvents(r, t)
-	rs.skipNodes(r, t, skip)
+func (rs *runs) runTaskSucceeded(r *run, id queue.ID, skip []uint32) {
+	rs.recordOutletEvents(r, id)
+	rs.skipNodes(r, id, skip)
 }
 
 // skipNodes skips the nodes that a branch has not chosen.
-func (rs *runs) skipNodes(r *run, branch *task, nodes []uint32) {
-	by := branch.id.Ordinal() - 1
+func (rs *runs) skipNodes(r *run, branch queue.ID, nodes []uint32) {
+	by := branch.Ordinal() - 1
 	if n, _ := r.progress.Graph().At(by); len(nodes) == 0 || r.progress.Place(n) != by {
 		return
 	}
@@ -233,7 +233,7 @@ func (r *run) revokedError() *queue.Error {
 }
 
 // whyRevoked returns the reason why a task was revoked.
-func (rt *runTable) whyRevoked(t *task) *queue.Error {
+func (rt *runTable) whyRevoked(t taskRef) *queue.Error {
 	return rt.runOf(t).revokedError()
 }
 
@@ -256,16 +256,16 @@ func NotRun(state queue.State, cause queue.ID) *queue.Error {
 }
 
 // runOf returns the unfinished run that a task belongs to, or nil.
-func (rt *runTable) runOf(t *task) *run {
-	if t.flags&flagRun == 0 {
+func (rt *runTable) runOf(t taskRef) *run {
+	if !t.inRun {
 		return nil
 	}
 	return rt.byID[t.id.Run()]
 }
 
 // runTaskEnded updates a run after one of its tasks has ended.
-func (rs *runs) runTaskEnded(r *run, t *task, state queue.State) {
-	s, ok := r.progress.Ended(t.id.Ordinal()-1, state)
+func (rs *runs) runTaskEnded(r *run, id queue.ID, state queue.State) {
+	s, ok := r.progress.Ended(id.Ordinal()-1, state)
 	if !ok {
 		return
 	}
@@ -491,24 +491,24 @@ func lastTask(g *workflow.Graph, ups []uint32) uint32 {
 }
 
 // clientID returns the id that the client chose, or nothing.
-func (t *task) clientID() string {
-	if t.extra == nil || t.extra.client == nil {
+func (x *extra) clientID() string {
+	if x == nil || x.client == nil {
 		return ""
 	}
-	return t.extra.client.Text
+	return x.client.Text
 }
 
 // recordOutletEvents records an event for each asset that a successful node
 // produces.
-func (rs *runs) recordOutletEvents(r *run, t *task) {
-	if r.workflow == nil || len(r.plan.outlets) == 0 || r.outdated(t) {
+func (rs *runs) recordOutletEvents(r *run, id queue.ID) {
+	if r.workflow == nil || len(r.plan.outlets) == 0 || r.outdated(id) {
 		return
 	}
-	node, _ := r.plan.graph().At(t.id.Ordinal() - 1)
+	node, _ := r.plan.graph().At(id.Ordinal() - 1)
 	for _, n := range r.plan.outlets[node] {
 		name := workflow.AssetName{Namespace: r.namespace, Name: n}
 		if _, refused := rs.assets.Admit(name, nil); refused == nil {
-			rs.assets.Record(name, t.id, nil)
+			rs.assets.Record(name, id, nil)
 		}
 	}
 }

@@ -128,7 +128,7 @@ func (ss *sessions) releaseLostAssignment(t *task, begun bool) {
 	lost := queue.NewError(queue.ErrWorkerLost, "worker_lost")
 	switch {
 	case t.flags&flagRevoked != 0:
-		ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t)}, worker)
+		ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t.ref())}, worker)
 	case t.stopped():
 		ss.requeueStopped(t, &queue.Outcome{}, worker)
 	case t.spec.AckEarly:
@@ -332,7 +332,7 @@ func (ss *sessions) stopSession(s *session) {
 		return
 	}
 	for t := s.head; t != nil; t = t.assignment.next {
-		if !ss.mustStop(t) || t.flags&(flagRevoked|flagTerminate) != 0 {
+		if !ss.mustStop(t.spec) || t.flags&(flagRevoked|flagTerminate) != 0 {
 			continue
 		}
 		ss.entry.Spend()
@@ -343,8 +343,8 @@ func (ss *sessions) stopSession(s *session) {
 }
 
 // mustStop reports whether the task's namespace or module is stopped.
-func (ss *sessions) mustStop(t *task) bool {
-	return ss.quotas.Of(t.spec.Namespace).Stopped || t.spec.claim.Module.Limit == 0
+func (ss *sessions) mustStop(s *spec) bool {
+	return ss.quotas.Of(s.Namespace).Stopped || s.claim.Module.Limit == 0
 }
 
 // stopped reports whether the task's attempt was stopped without revoking the
@@ -365,13 +365,13 @@ func (ss *sessions) requeueStopped(t *task, o *queue.Outcome, worker string) {
 func (ss *sessions) assigned(t *task) Assigned {
 	a := Assigned{
 		Session: t.assignment.session.id, Fence: t.assignment.fence, ID: t.id, Spec: &t.spec.Spec,
-		Attempt: t.ended() + 1, Delivery: uint32(t.delivery) + 1, Retries: t.retries, PayloadOf: t.id, Client: t.clientID(),
+		Attempt: t.ended() + 1, Delivery: uint32(t.delivery) + 1, Retries: t.retries, PayloadOf: t.id, Client: t.extra.clientID(),
 	}
-	if t.lastWait() != nil { // delivery can have wrapped
+	if t.extra.lastWait() != nil { // delivery can have wrapped
 		a.Delivery = a.Attempt + uint32(t.delivery-uint16(t.ended()))
 	}
-	a.Root, a.Parent = ss.originOf(t)
-	if r := ss.runWithSharedFiles(t); r != nil {
+	a.Root, a.Parent = ss.originOf(t.ref())
+	if r := ss.runWithSharedFiles(t.ref()); r != nil {
 		a.Files = ss.blobs.Retained(r.id).Digests()
 		if a.Files == nil {
 			a.Files = []string{}
@@ -385,7 +385,7 @@ func (ss *sessions) assigned(t *task) Assigned {
 
 // originOf returns the first task of the tree that a task belongs to, and the task before it:
 // the last upstream task in its run, or else the task that started the run.
-func (ss *sessions) originOf(t *task) (root, parent Ancestor) {
+func (ss *sessions) originOf(t taskRef) (root, parent Ancestor) {
 	r := ss.runTable.runOf(t)
 	if r == nil || !r.begun() {
 		return root, parent
@@ -413,7 +413,7 @@ func (ss *sessions) originOf(t *task) (root, parent Ancestor) {
 func (ss *sessions) ancestor(id queue.ID) Ancestor {
 	a := Ancestor{ID: id}
 	if t := ss.taskTable.byID[id]; t != nil {
-		a.Client = t.clientID()
+		a.Client = t.extra.clientID()
 	} else if r := ss.runTable.byID[id.Run()]; r != nil && r.begun() && id.Ordinal() > 0 {
 		if n, _ := r.progress.Graph().At(id.Ordinal() - 1); n != workflow.NoNode {
 			if o := r.plan.calls[n].options; o != nil && o.Client != nil {
@@ -429,17 +429,18 @@ func (ss *sessions) ancestor(id queue.ID) Ancestor {
 
 // runWithSharedFiles returns the run whose files a task uses, or nil. The shell also uses those of the task that has started it,
 // and the items of a map or a loop those of their step.
-func (ss *sessions) runWithSharedFiles(t *task) *run {
+func (ss *sessions) runWithSharedFiles(t taskRef) *run {
 	r := ss.runTable.runOf(t)
-	isShell := func(t *task) bool { return t.spec.Module == queue.Builtin && t.spec.Task == "bash" }
+	isShell := func(t taskRef) bool { return t.spec.Module == queue.Builtin && t.spec.Task == "bash" }
 	for r != nil && r.workflow == nil && (r.kind == command.KindItems || isShell(t)) {
-		t = ss.taskTable.byID[r.parent]
-		if t == nil {
+		parent := ss.taskTable.byID[r.parent]
+		if parent == nil {
 			return nil
 		}
+		t = parent.ref()
 		r = ss.runTable.runOf(t)
 	}
-	if r == nil || r.workflow == nil || !r.workflow.doc.Workflow.ShareFiles || r.due != 0 || r.progress == nil || r.outdated(t) {
+	if r == nil || r.workflow == nil || !r.workflow.doc.Workflow.ShareFiles || r.due != 0 || r.progress == nil || r.outdated(t.id) {
 		return nil
 	}
 	return r
@@ -457,7 +458,7 @@ func (ss *sessions) handBack(c *command.HandBack) command.Result {
 		ss.entry.Spend()
 		ss.unassign(t)
 		if t.flags&flagRevoked != 0 {
-			ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t)}, "")
+			ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t.ref())}, "")
 			continue
 		}
 		if t.stopped() {

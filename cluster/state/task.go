@@ -32,6 +32,18 @@ type task struct {
 	flags      taskFlags
 }
 
+// taskRef identifies a task and its place in a run. Code that takes a taskRef neither depends on
+// the task's state nor alters it.
+type taskRef struct {
+	id    queue.ID
+	spec  *spec
+	inRun bool // id.Run() is the task's run
+}
+
+func (t *task) ref() taskRef {
+	return taskRef{id: t.id, spec: t.spec, inRun: t.flags&flagRun != 0}
+}
+
 type taskFlags uint8
 
 const (
@@ -45,7 +57,7 @@ const (
 	flagTaskCheckpoint                       // has a task checkpoint
 )
 
-// extra holds the fields that few tasks need.
+// extra holds the fields that few tasks need. Most tasks have none, so its methods accept a nil receiver.
 type extra struct {
 	fairness     string
 	unique       string
@@ -121,7 +133,7 @@ func (t *task) attempts() uint32 {
 // ended returns the number of attempts that have ended in a retry, a deferral
 // or a decision.
 func (t *task) ended() uint32 {
-	n := t.retries + t.resumes()
+	n := t.retries + t.extra.resumeCount()
 	if t.extra != nil && t.extra.decision != nil {
 		n += t.extra.decision.evaluatedAttempts
 	}

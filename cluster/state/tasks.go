@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
+	"github.com/windrow-dev/windrow/queue/match"
 )
 
 // tasks takes a task through its states, from its creation to its end.
@@ -22,8 +23,8 @@ type tasks struct {
 
 // runObserver is all that tasks may ask of the runs above them.
 type runObserver interface {
-	runTaskSucceeded(r *run, t *task, skip []uint32)
-	runTaskEnded(r *run, t *task, state queue.State)
+	runTaskSucceeded(r *run, id queue.ID, skip []uint32)
+	runTaskEnded(r *run, id queue.ID, state queue.State)
 	cancelChild(r, parent *run)
 }
 
@@ -79,7 +80,7 @@ func (ts *tasks) start(t *task) {
 	ts.entry.Spend()
 	ts.recordTransition(t, queue.Pending, nil)
 	if t.flags&flagRun == 0 {
-		ts.countsOf(t).Count(history.Submitted)
+		ts.countsOf(t.spec).Count(history.Submitted)
 	}
 	if t.flags&flagRevoked != 0 || !ts.replay(t) { // revoked or replayed elsewhere while its stage waited
 		ts.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
@@ -103,7 +104,7 @@ func (ts *tasks) makeReady(t *task) {
 	if t.expires != 0 {
 		ts.setTimer(t, t.expires)
 	}
-	t.Rank = rankOf(t)
+	t.Rank = match.RankOf(t.ready, t.spec.Priority)
 	ts.queues.matching.Push(&t.Item, ts.queues.flowOf(t), ts.entry.Now)
 	ts.dirty.task(t)
 }
@@ -117,14 +118,14 @@ func (ts *tasks) requeue(t *task) {
 
 // scheduleRetry schedules the next attempt of a task.
 func (ts *tasks) scheduleRetry(t *task, o *queue.Outcome, worker string) {
-	random := ts.random(t)
+	random := ts.random(t.id, t.retries)
 	if o.Error.Postpones() {
 		t.ensureContinuation().skipped++
 		t.extra.resumes++
 	} else {
 		t.retries++
 	}
-	ts.countsOf(t).Count(history.Retry)
+	ts.countsOf(t.spec).Count(history.Retry)
 	delay := o.Error.After
 	if delay <= 0 {
 		delay = t.spec.Retry.Delay(t.retries, random)
@@ -141,8 +142,8 @@ func (ts *tasks) scheduleRetry(t *task, o *queue.Outcome, worker string) {
 
 // random returns a pseudo-random number that is the same on every server. It is
 // a SplitMix64 hash of the log index, the task id and the number of retries.
-func (ts *tasks) random(t *task) uint64 {
-	x := ts.entry.Index ^ binary.BigEndian.Uint64(t.id[8:]) ^ uint64(t.retries)<<32
+func (ts *tasks) random(id queue.ID, retries uint32) uint64 {
+	x := ts.entry.Index ^ binary.BigEndian.Uint64(id[8:]) ^ uint64(retries)<<32
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
@@ -161,7 +162,7 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 	if state == queue.UpstreamFailed { // the task depends on the previous run of its workflow
 		v.Cause = t.id
 	}
-	r := ts.runTable.runOf(t)
+	r := ts.runTable.runOf(t.ref())
 	if r == nil {
 		v.RemovedAt = ts.entry.After(retention(t.spec.ResultTTL, state))
 	}
@@ -177,7 +178,7 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 	}
 	v.Worker = cmp.Or(worker, v.Worker)
 	ts.recordTransitionAt(t, state, o.Error, v.Attempt)
-	ts.countEnd(t, state)
+	ts.countEnd(t.spec, state)
 	if state == queue.Failure {
 		ts.recordFailure(t.id, &t.spec.Spec, o.Error, v.RemovedAt)
 	}
@@ -191,7 +192,7 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 			ts.entry.Put(keys.Result(t.id), o.Result)
 		}
 	}
-	if t.resumes() > 0 {
+	if t.extra.resumeCount() > 0 {
 		ts.entry.Delete(keys.Resume(t.id))
 	}
 	if t.flags&flagTaskCheckpoint != 0 {
@@ -203,9 +204,9 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 		ts.retainTaskBlobs(r, t)
 		ts.queues.unlinkTask(t)
 		if state == queue.Success {
-			ts.runs.runTaskSucceeded(r, t, o.Skip)
+			ts.runs.runTaskSucceeded(r, t.id, o.Skip)
 		}
-		ts.runs.runTaskEnded(r, t, state)
+		ts.runs.runTaskEnded(r, t.id, state)
 		return
 	}
 	ts.entry.Expire(v.RemovedAt, t.id, t.ended()+1)

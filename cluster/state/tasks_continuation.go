@@ -82,35 +82,35 @@ func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.Opaqu
 	lg.dirty.task(t)
 }
 
-// continuation returns nil for most tasks.
-func (t *task) continuation() *continuation {
-	if t.extra == nil {
+// continuationOrNil returns nil for most tasks.
+func (x *extra) continuationOrNil() *continuation {
+	if x == nil {
 		return nil
 	}
-	return t.extra.continuation
+	return x.continuation
 }
 
 func (t *task) ensureContinuation() *continuation {
-	if t.continuation() == nil {
+	if t.extra.continuationOrNil() == nil {
 		t.ensureExtra().continuation = &continuation{}
 	}
 	return t.extra.continuation
 }
 
 // lastWait returns the wait at which the task continues, or nil.
-func (t *task) lastWait() *lastWait {
-	if f := t.continuation(); f != nil {
+func (x *extra) lastWait() *lastWait {
+	if f := x.continuationOrNil(); f != nil {
 		return f.wait
 	}
 	return nil
 }
 
 // cleansUp reports whether the task was revoked, and continues only so that its function can clean up.
-func (t *task) cleansUp() bool { return t.continuation() != nil && t.extra.continuation.revoked }
+func (x *extra) cleansUp() bool { return x.continuationOrNil() != nil && x.continuation.revoked }
 
 // deferrals returns how often the task was deferred, without the waits of its function.
-func (t *task) deferrals() uint32 {
-	return t.resumes() - cmp.Or(t.continuation(), &continuation{}).skipped
+func (x *extra) deferrals() uint32 {
+	return x.resumeCount() - cmp.Or(x.continuationOrNil(), &continuation{}).skipped
 }
 
 // minSleep is the shortest time limit of a wait, in nanoseconds.
@@ -139,7 +139,7 @@ const spareBytes = 256 << 20
 
 // updateReplayLogs applies the end of an attempt to the records of its task, except that beginWait stores the next one.
 func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
-	if t.continuation() == nil && o.Record == nil {
+	if t.extra.continuationOrNil() == nil && o.Record == nil {
 		return
 	}
 	f := t.ensureContinuation()
@@ -147,7 +147,7 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 		ts.entry.Delete(keys.Attempt(t.id, n-queue.MaxAttempts))
 	}
 	if w := f.wait; o.OK && w != nil { // the function has received the answer for good
-		f.dropSignals(ts.ledger, t, func(s taskSignal) bool { return s.number == w.signal })
+		f.dropSignals(ts.ledger, t.ref(), func(s taskSignal) bool { return s.number == w.signal })
 		for _, id := range w.runs {
 			h := ts.runTable.held[id]
 			if h == nil || h.holder != t.id {
@@ -179,20 +179,20 @@ func (f *continuation) dropReplayLog(lg *ledger, t *task) {
 // dropContinuation releases what a task needs only while it is unfinished. The record of a failed attempt expires with the task.
 func (ts *tasks) dropContinuation(t *task) {
 	ts.runTable.releaseAll(t.id)
-	f := t.continuation()
+	f := t.extra.continuationOrNil()
 	if f == nil {
 		return
 	}
 	ts.attachBlobs(t, f.failed.digests())
 	f.failed.uncount(ts.ledger, t.spec.Namespace)
 	f.dropReplayLog(ts.ledger, t)
-	f.dropSignals(ts.ledger, t, func(taskSignal) bool { return true })
+	f.dropSignals(ts.ledger, t.ref(), func(taskSignal) bool { return true })
 	t.extra.continuation = nil
 }
 
 // requestCleanup revokes a task that has waited. Its function learns that from the answer to this wait, or else to the next one.
 func (ts *tasks) requestCleanup(t *task) {
-	f := t.continuation()
+	f := t.extra.continuationOrNil()
 	if f.revoked {
 		return
 	}
@@ -215,7 +215,7 @@ func (ts *tasks) requestCleanup(t *task) {
 
 // answerCancelled puts a revoke into the answer for the next attempt, and cancels the children that the function has waited for.
 func (ts *tasks) answerCancelled(t *task) {
-	if w := t.lastWait(); w != nil && t.cleansUp() && !w.shielded && !w.fixed {
+	if w := t.extra.lastWait(); w != nil && t.extra.cleansUp() && !w.shielded && !w.fixed {
 		w.cancelled, w.signal = true, 0
 		ts.cancelOwnRuns(t, w.open)
 	}
@@ -228,9 +228,9 @@ func (ts *tasks) cancelOwnRuns(t *task, runs []queue.ID) {
 		if r == nil {
 			continue
 		}
-		heldAcrossWait := r.holder == t.id && t.lastWait() != nil && r.begun()
+		heldAcrossWait := r.holder == t.id && t.extra.lastWait() != nil && r.begun()
 		if r.parent == t.id || heldAcrossWait {
-			ts.runs.cancelChild(r, ts.runTable.runOf(t))
+			ts.runs.cancelChild(r, ts.runTable.runOf(t.ref()))
 		}
 	}
 }
@@ -252,7 +252,7 @@ func (ts *tasks) restart(c *command.RestartTask) command.Result {
 		return *refused
 	case t.assignment != nil:
 		return *command.Refuse(command.CodeRunning, "restart_while_running", c.ID)
-	case t.held() || t.cleansUp() || t.spec.IsNode():
+	case t.held() || t.extra.cleansUp() || t.spec.IsNode():
 		return *command.Refuse(command.CodeConflict, "not_restartable", c.ID)
 	}
 	old, newest := t.spec, t.spec.Spec
@@ -273,7 +273,7 @@ func (ts *tasks) restart(c *command.RestartTask) command.Result {
 	t.spec = ts.queues.internSpec(&newest, doc)
 	ts.queues.holdSpec(t.spec)
 	ts.queues.releaseSpec(old)
-	f.skipped = t.resumes()
+	f.skipped = t.extra.resumeCount()
 	if t.state != queue.Pending { // a pending task keeps its turn or its time
 		ts.clearTimer(t)
 		t.setPending()

@@ -14,8 +14,8 @@ func (ts *tasks) deadLetter(t *task, e *queue.Error) {
 	ts.queues.matching.Remove(&t.Item, ts.entry.Now)
 	ts.clearTimer(t)
 	ts.recordTransition(t, queue.Failure, e)
-	ts.countEnd(t, queue.Failure)
-	ts.countsOf(t).Count(history.Dead)
+	ts.countEnd(t.spec, queue.Failure)
+	ts.countsOf(t.spec).Count(history.Dead)
 	ts.taskTable.forgetUnique(t)
 	ts.dropTaskCheckpoint(t)
 	ts.dropContinuation(t)
@@ -36,10 +36,10 @@ func (ts *tasks) deadLetter(t *task, e *queue.Error) {
 	ts.quotas.Add(t.spec.Namespace, quota.Amounts{Live: -1})
 	ts.taskTable.dead[t.id] = t
 	ts.setTimer(t, lapses)
-	if r := ts.runTable.runOf(t); r != nil {
+	if r := ts.runTable.runOf(t.ref()); r != nil {
 		r.keepUntil = max(r.keepUntil, entry.AddTime(x.removedAt, deadGrace))
 		ts.dirty.run(r)
-		ts.runs.runTaskEnded(r, t, queue.Failure)
+		ts.runs.runTaskEnded(r, t.id, queue.Failure)
 	}
 }
 
@@ -75,7 +75,7 @@ func (ts *tasks) expireDeadLetter(t *task, removed int64) {
 func (ts *tasks) retireOfRun(t *task, v queue.View) {
 	kept := entry.AddTime(t.extra.removedAt, deadGrace)
 	v.RemovedAt = 0
-	if r := ts.runTable.runOf(t); r != nil || ts.entry.Now < kept {
+	if r := ts.runTable.runOf(t.ref()); r != nil || ts.entry.Now < kept {
 		ts.entry.Put(keys.Finished(t.id), (&taskRecord{View: v}).encode())
 		if r != nil {
 			ts.retainTaskBlobs(r, t)

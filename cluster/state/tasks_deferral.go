@@ -33,7 +33,7 @@ const (
 )
 
 // depthBelow returns the nesting depth of the runs that a task starts.
-func (rt *runTable) depthBelow(t *task) uint32 {
+func (rt *runTable) depthBelow(t taskRef) uint32 {
 	if r := rt.runOf(t); r != nil {
 		return r.depth + 1
 	}
@@ -41,7 +41,7 @@ func (rt *runTable) depthBelow(t *task) uint32 {
 }
 
 // tooDeep returns an error if child runs of the task would exceed maxDepth.
-func (rt *runTable) tooDeep(t *task) *queue.Error {
+func (rt *runTable) tooDeep(t taskRef) *queue.Error {
 	if rt.depthBelow(t) <= maxDepth {
 		return nil
 	}
@@ -105,10 +105,10 @@ func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string) {
 		ts.beginWait(t, o)
 		return
 	}
-	d.until = ts.entry.After(ts.minPause(t.deferrals(), true))
+	d.until = ts.entry.After(ts.minPause(t.extra.deferrals(), true))
 	ts.entry.Put(keys.Resume(t.id), codec.Encode(&resumeRecord{State: o.Defer.State, Wait: o.Defer.Wait}))
 	ts.countBlocked(t)
-	pause := ts.minPause(t.deferrals(), false)
+	pause := ts.minPause(t.extra.deferrals(), false)
 	switch {
 	case o.Defer.After > 0:
 		ts.setTimer(t, ts.entry.After(max(o.Defer.After, pause)))
@@ -145,7 +145,7 @@ func (ts *tasks) resume(t *task) {
 		ts.suspendTimedOut(t)
 		return
 	}
-	if w := t.lastWait(); w != nil {
+	if w := t.extra.lastWait(); w != nil {
 		w.open = d.wait
 	}
 	ts.taskTable.forgetAwait(t)
@@ -203,12 +203,12 @@ func (ts *tasks) dropDeferral(t *task) {
 	ts.cancelOwnRuns(t, wait)
 }
 
-// resumes returns how often the task was deferred.
-func (t *task) resumes() uint32 {
-	if t.extra == nil {
+// resumeCount returns how often the task was deferred.
+func (x *extra) resumeCount() uint32 {
+	if x == nil {
 		return 0
 	}
-	return t.extra.resumes
+	return x.resumes
 }
 
 // DecodeResume decodes the state that a deferred task saved for its next
@@ -251,13 +251,9 @@ func (ts *tasks) requestResultDecision(t *task, o *queue.Outcome, worker string)
 	x.decision.ran = &queue.Outcome{OK: true, Blob: o.Blob, Usage: o.Usage, LogLen: o.LogLen, Started: o.Started, Finished: o.Finished}
 }
 
-// endNode finishes a node's task with the outcome that the leader, an answer or
-// a timeout has given.
-func (ts *tasks) endNode(t *task, o *queue.Outcome) { ts.endNodeBy(t, o, "") }
-
-// endNodeBy is endNode for a node that a person has answered. The name of the person takes the
-// place of the worker in the record, because such a node has no attempts.
-func (ts *tasks) endNodeBy(t *task, o *queue.Outcome, worker string) {
+// endNode finishes a node's task with the outcome that the leader, an answer or a timeout has given.
+// If a person has answered, their name takes the place of the worker, because such a node has no attempts.
+func (ts *tasks) endNode(t *task, o *queue.Outcome, worker string) {
 	ts.dropDeferral(t)
 	if ran := t.extra.decision.ran; ran != nil {
 		o.Usage = ran.Usage
@@ -274,7 +270,7 @@ func (ts *tasks) endNodeBy(t *task, o *queue.Outcome, worker string) {
 // the outcome given for this case, or the leader decides again.
 func (ts *tasks) suspendTimedOut(t *task) {
 	if outcome := t.extra.decision.onTimeout; outcome != nil {
-		ts.endNode(t, outcome)
+		ts.endNode(t, outcome, "")
 		return
 	}
 	ts.dropDeferral(t)

@@ -7,7 +7,7 @@ import (
 
 // revokeTask revokes an unfinished task.
 func (ts *tasks) revokeTask(t *task, terminate bool) {
-	if !terminate && t.lastWait() != nil {
+	if !terminate && t.extra.lastWait() != nil {
 		ts.requestCleanup(t)
 		return
 	}
@@ -20,7 +20,7 @@ func (ts *tasks) revokeTask(t *task, terminate bool) {
 		if t.state == queue.Deferred {
 			ts.dropDeferral(t)
 		}
-		ts.end(t, queue.Revoked, &queue.Outcome{Error: ts.runTable.whyRevoked(t)}, "")
+		ts.end(t, queue.Revoked, &queue.Outcome{Error: ts.runTable.whyRevoked(t.ref())}, "")
 		return
 	}
 	t.flags |= flagRevoked
@@ -67,7 +67,7 @@ func (ts *tasks) stepPurge(p *purge) bool {
 		t := p.next
 		p.next, p.done = t.next, t.Seq
 		ts.entry.Spend()
-		if t.assignment == nil && t.lastWait() != nil {
+		if t.assignment == nil && t.extra.lastWait() != nil {
 			ts.revokeTask(t, true)
 		} else if t.assignment == nil && t.state != queue.Deferred && t.flags&(flagDead|flagStaged) == 0 {
 			ts.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")

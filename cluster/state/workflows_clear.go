@@ -164,9 +164,9 @@ func (ws *workflows) clear(r *run, nodes []uint32, all bool) {
 
 // outdated reports whether the task's node was cleared after the task was
 // created.
-func (r *run) outdated(t *task) bool {
-	n, _ := r.progress.Graph().At(t.id.Ordinal() - 1)
-	return n != workflow.NoNode && r.progress.Place(n) != t.id.Ordinal()-1
+func (r *run) outdated(id queue.ID) bool {
+	n, _ := r.progress.Graph().At(id.Ordinal() - 1)
+	return n != workflow.NoNode && r.progress.Place(n) != id.Ordinal()-1
 }
 
 // tasksOf returns the unfinished tasks of the given nodes.
