@@ -23,7 +23,7 @@ import (
 
 var largeRecord = strings.Repeat("variables ", queue.MaxInlineRecord/8)
 
-// waitingFunction extends its record and fails. Its retry reads a secret and waits. Then it fails with the secret and its input.
+// waitingFunction extends its record and loses its sandbox. The next attempt reads a secret and waits. Then it fails with the secret and its input.
 func waitingFunction(_ context.Context, a *host.Attempt) queue.Outcome {
 	ask := func(op int32, data string) bool {
 		ok := make(chan bool)
@@ -31,8 +31,8 @@ func waitingFunction(_ context.Context, a *host.Attempt) queue.Outcome {
 		return <-ok
 	}
 	switch record := string(a.Record); {
-	case record == "" && !ask(worker.OpRecordKey, "") && ask(frame.OpExtendRecord, "mark"):
-		return queue.Outcome{Error: &queue.Error{Type: "Again", Retry: new(true), After: 1}}
+	case record == "" && !ask(worker.OpRecordKey, "") && ask(frame.OpExtendRecord, string(frame.RecordExtension{Commits: 1, Parts: []byte("mark")}.Append(nil))):
+		return queue.Outcome{Error: &queue.Error{Type: queue.ErrCrashed}}
 	case record == "mark" && bytes.Contains(a.Input, []byte("argument")):
 		ask(abi.OpSecret, "token")
 		return queue.Outcome{OK: true, Defer: &queue.Deferral{Signals: []string{"go"}}, Record: &queue.OpaqueRecord{Data: []byte(largeRecord)}}
@@ -88,10 +88,6 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	c := n.Client()
 	got(c.Secrets.Put(ctx, "token", wire.SecretSettings{Value: "hunter2hunter2", Modules: []string{"*"}}))
 	id := startFunction(t, c, "order")
-	got(c.Tasks.Restart(ctx, "order"))
-	if awaitSignalWait(t, c, "order").Attempt != 4 {
-		t.Error("it has not started again")
-	}
 	old := got(c.SecretsKeys.List(ctx)).Active
 	got(c.SecretsKeys.Rotate(ctx))
 	testnode.Poll(t, "the old key is deleted", func() error { return c.SecretsKeys.Delete(ctx, old) })
@@ -134,7 +130,7 @@ func TestRecordKeys_fromBeforeARotationOpenNothingNew(t *testing.T) {
 	if !ok || err != nil {
 		t.Fatalf("the failure has no record: %v", err)
 	}
-	if plain, _, err := leaked.Keys.OpenRecord(stored.Data, id.String()); err == nil {
+	if plain, _, err := leaked.Keys.OpenRecord(nil, stored.Data, id.String()); err == nil {
 		t.Errorf("the old keys have opened the new record: %q", plain)
 	}
 	if opened, _, err := n.Instance().Calls().OpenRecord(ctx, "default", id, true); string(opened.Data) != "failed" {

@@ -56,6 +56,11 @@ type OpaqueRecord struct {
 	Data []byte
 	// Blob is the digest of Data if that is large. Data is nil then.
 	Blob string
+	// Base is the digest of the record's beginning, if that is a large snapshot. Successive records share this blob.
+	Base string
+	// Commits counts the exactly_once commits since the last wait, including one that is about to be made. A running
+	// attempt reports only its first commit, so there can be more.
+	Commits uint32
 	// Code lists the digests of the blobs with the language runtime and the images that the record needs.
 	Code []string
 }
@@ -84,7 +89,7 @@ type Error struct {
 	// After is the delay in nanoseconds that the guest requested before the
 	// next attempt. 0 leaves the delay to the policy.
 	After int64 `json:"-"`
-	// Restart lets a retry start at the function's first line, instead of its last wait.
+	// Restart allows a retry even if the call has waited or committed, so that it repeats finished work.
 	Restart bool `json:"-"`
 }
 
@@ -98,38 +103,39 @@ func (e *Error) FinishDecoding() error {
 
 // Error types of an attempt.
 const (
-	ErrExitCode       = "exit_code"          // a command ended with a code other than 0
-	ErrTrap           = "trap"               // unreachable, division by zero, out of bounds …
-	ErrDiverged       = "diverged"           // a function cannot continue from its record
-	ErrTimeout        = "timeout"            // ended at its deadline
-	ErrCPUTimeout     = "cpu_timeout"        // ended at its limit of processor time
-	ErrSoftTimeout    = "soft_timeout"       // a host call after the soft limit
-	ErrOutOfMemory    = "out_of_memory"      // the guest gave up after it reached its memory limit
-	ErrStackOverflow  = "stack_overflow"     //
-	ErrOutputTooLarge = "output_too_large"   //
-	ErrInputTooLarge  = "input_too_large"    //
-	ErrInputDamaged   = "input_damaged"      // the stored arguments cannot be read
-	ErrArguments      = "invalid_arguments"  // the arguments do not match the task's schema; guests use this type, too
-	ErrInvalidOutput  = "invalid_output"     // stdout or OUTPUT does not have the requested format
-	ErrExpression     = "expression_error"   //
-	ErrCrashed        = "sandbox_crashed"    // the sandbox process died for another reason than its deadline
-	ErrWorkerLost     = "worker_lost"        // the worker's session ended during the attempt
-	ErrExpired        = "expired"            // not started before its expiry
-	ErrRevoked        = "revoked"            //
-	ErrCancelled      = "cancelled"          // the guest has cleaned up after a revoke
-	ErrReplaced       = "replaced"           // replaced by a newer call with the same debounce key
-	ErrDependency     = "dependency"         // an upstream node failed
-	ErrSkipped        = "skipped"            // not an error: the task asked to be skipped
-	ErrStateConflict  = "state_conflict"     // another task has changed a state key that the attempt has read
-	ErrMarked         = "marked"             // a user marked the node as failed
-	ErrFatal          = "fatal"              // the guest ruled out a retry
-	ErrUnavailable    = "module_unavailable" // the worker could not load the module
+	ErrExitCode       = "exit_code"            // a command ended with a code other than 0
+	ErrTrap           = "trap"                 // unreachable, division by zero, out of bounds …
+	ErrDiverged       = "diverged"             // a function cannot continue from its record
+	ErrTimeout        = "timeout"              // ended at its deadline
+	ErrCPUTimeout     = "cpu_timeout"          // ended at its limit of processor time
+	ErrSoftTimeout    = "soft_timeout"         // a host call after the soft limit
+	ErrOutOfMemory    = "out_of_memory"        // the guest gave up after it reached its memory limit
+	ErrStackOverflow  = "stack_overflow"       //
+	ErrOutputTooLarge = "output_too_large"     //
+	ErrInputTooLarge  = "input_too_large"      //
+	ErrInputDamaged   = "input_damaged"        // the stored arguments cannot be read
+	ErrArguments      = "invalid_arguments"    // the arguments do not match the task's schema; guests use this type, too
+	ErrInvalidOutput  = "invalid_output"       // stdout or OUTPUT does not have the requested format
+	ErrExpression     = "expression_error"     //
+	ErrCrashed        = "sandbox_crashed"      // the sandbox process died for another reason than its deadline
+	ErrWorkerLost     = "worker_lost"          // the worker, or the server that relayed a connection, was lost during the attempt
+	ErrExpired        = "expired"              // not started before its expiry
+	ErrRevoked        = "revoked"              //
+	ErrCancelled      = "cancelled"            // the guest has cleaned up after a revoke
+	ErrReplaced       = "replaced"             // replaced by a newer call with the same debounce key
+	ErrDependency     = "dependency"           // an upstream node failed
+	ErrSkipped        = "skipped"              // not an error: the task asked to be skipped
+	ErrStateConflict  = "state_conflict"       // another task has changed a state key that the attempt has read
+	ErrMarked         = "marked"               // a user marked the node as failed
+	ErrFatal          = "fatal"                // the guest ruled out a retry
+	ErrUnavailable    = "module_unavailable"   // the worker could not load the module
+	ErrOutage         = "database_unavailable" // an exactly_once database was lost or is unreachable
 )
 
 // fromOutside lists the errors that end an attempt from outside, so that its own code cannot
 // handle them.
 var fromOutside = map[string]bool{ErrTimeout: true, ErrCPUTimeout: true, ErrOutOfMemory: true, ErrStackOverflow: true, ErrTrap: true, ErrCrashed: true,
-	ErrOutputTooLarge: true, ErrInputTooLarge: true, ErrInputDamaged: true, ErrInvalidOutput: true, ErrUnavailable: true}
+	ErrOutputTooLarge: true, ErrInputTooLarge: true, ErrInputDamaged: true, ErrInvalidOutput: true, ErrUnavailable: true, ErrOutage: true}
 
 // IsFromOutside reports whether the error has ended an attempt from outside, so that the code of
 // the task could not handle it. A timeout is an example.
@@ -137,6 +143,9 @@ func (e *Error) IsFromOutside() bool { return fromOutside[e.Type] && !e.Postpone
 
 // Postpones reports whether a worker could not continue a function from its record. The next attempt then uses up no retry.
 func (e *Error) Postpones() bool { return e.Type == ErrUnavailable && e.After > 0 }
+
+// IsLoss reports whether a node or a sandbox was lost with the attempt. That costs a delivery, not a retry.
+func (e *Error) IsLoss() bool { return e.Type == ErrCrashed || e.Type == ErrWorkerLost }
 
 // ExitTempFail is EX_TEMPFAIL, the exit code with which a command asks for a
 // retry.
@@ -167,6 +176,8 @@ type Deferral struct {
 
 	// Any ends the wait with the first run in Wait that ends.
 	Any bool
+	// Restartable lets the retry policy start the call again despite this wait, as Airflow's tasks expect.
+	Restartable bool
 	// Signals lists the names of the signals that end the wait.
 	Signals []string
 	// Cancelled reports that the function knows of its revoke, and waits while it cleans up.
@@ -217,7 +228,7 @@ func DecodeRecord(b []byte) (OpaqueRecord, error) { return codec.Decode[OpaqueRe
 
 // FinishDecoding checks the limits of a record.
 func (r *OpaqueRecord) FinishDecoding() error {
-	if len(r.Data) > MaxInlineRecord || len(r.Blob)+textsSize(r.Code) > MaxRecordDigests {
+	if len(r.Data) > MaxInlineRecord || len(r.Blob)+len(r.Base)+textsSize(r.Code) > MaxRecordDigests {
 		return errors.New("the record of a function is too large")
 	}
 	return nil
@@ -228,7 +239,7 @@ func (r *OpaqueRecord) Blobs() []string {
 	if r == nil {
 		return nil
 	}
-	return strings.Fields(strings.Join(r.Code, " ") + " " + r.Blob)
+	return strings.Fields(strings.Join(r.Code, " ") + " " + r.Blob + " " + r.Base)
 }
 
 // Waits reports whether the attempt has ended in a wait at which its function continues.

@@ -88,3 +88,14 @@ func (r Retry) Delay(n uint32, random uint64) int64 {
 		return d
 	}
 }
+
+// Repeats reports whether a call that failed with e starts again at its first line. A durable call has finished steps,
+// which only its own code may decide to repeat.
+func (r Retry) Repeats(e *Error, retries uint32, durable bool) bool {
+	return r.Allows(e, retries) && (!durable || e.Restart)
+}
+
+// OutageBackoff returns the policy with which a task waits for an exactly_once database. Its delays add up to at least an hour.
+func OutageBackoff() Retry {
+	return Retry{Max: 128, Backoff: 250e6, FactorMil: 2000, MaxBackoff: 60e9, Jitter: JitterEqual}
+}

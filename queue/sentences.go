@@ -20,6 +20,9 @@ var Sentences = []Sentence{
 	{"iteration_failed", "iteration error", "iteration %d failed: %s"},
 	{"marked_failed", "", "marked as failed by a user"},
 	{"not_chosen", "task", "not chosen by task %s"},
+	{"not_retried", "cause task",
+		"%s\nThe retry policy was not applied, because the function has already waited or committed, and a retry would repeat that work. " +
+			"To repair it, run windrow task retry %s"},
 	{"nothing_to_run", "", "there is nothing to run"},
 	{"past_failed", "node run",
 		"step %s did not succeed in run %s, the run before, and this step has depends_on_past: clear or mark it there, then clear this step"},
@@ -98,7 +101,6 @@ var Sentences = []Sentence{
 	{"node_names_too_large", "workflow size_kib limit_kib",
 		"the step names of workflow %q have %d KiB; the limit is %d KiB if steps have depends_on_past: shorten them"},
 	{"not_a_workflow_run", "run", "run %s is not a workflow run and cannot be cleared: submit it again"},
-	{"not_restartable", "task", "task %s cannot be restarted: it was revoked, or waits for its workflow"},
 	{"not_retryable", "task", "task %s has not failed, or was already retried"},
 	{"overlap_refused", "run schedule", "run %s of schedule %q is still running and its overlap policy allows no second run: wait for it or cancel it"},
 	{"overlap_unknown", "overlap", "overlap %d is unknown"},
@@ -109,7 +111,6 @@ var Sentences = []Sentence{
 	{"quota_exceeded", "quota namespace used limit needed", "quota %s of namespace %q: %d of %d are used and %d more are needed. " +
 		"Wait until some end, delete some, or raise the quota: windrow namespace set %[2]s --quota %[1]s=N"},
 	{"quota_reserved", "cause reserved", "%s. %d of the used ones are reserved for steps of running workflows"},
-	{"restart_while_running", "task", "task %s is running: restart it when it waits"},
 	{"run_changed", "run", "run %s has changed in the meantime: check it and try again"},
 	{"run_exists", "", "a run with this id exists"},
 	{"run_id_repeated", "run", "two runs have the id %s"},

@@ -95,7 +95,7 @@ func (o *Outcome) Size() int {
 		n += 32 + len(d.State) + 17*len(d.Wait) + textsSize(d.Signals)
 	}
 	if r := o.Record; r != nil {
-		n += 32 + len(r.Data) + len(r.Blob) + textsSize(r.Code)
+		n += 32 + len(r.Data) + len(r.Blob) + len(r.Base) + textsSize(r.Code)
 	}
 	if e := o.Error; e != nil {
 		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace) + len(e.Reason.Code) + len(e.Reason.Details)

@@ -12,6 +12,12 @@ type AttemptEnd struct {
 
 	Retry   Retry
 	Retries uint32 // before this attempt
+	// Durable reports that the call has waited or made an exactly_once commit.
+	Durable bool
+	// Outages counts the attempts since the last wait or commit that have ended with ErrOutage.
+	Outages uint32
+	// AckEarly reports that the task may run at most once.
+	AckEarly bool
 	// NeedsDecision reports that the leader must evaluate a result before the task can end.
 	NeedsDecision bool
 
@@ -40,10 +46,16 @@ const (
 	ActionFail    Action = "fail"
 	ActionSkip    Action = "skip"
 	ActionRevoke  Action = "revoke"
-	ActionRetry   Action = "retry"
+	ActionRetry   Action = "retry" // a new call starts at the first line
 	ActionDefer   Action = "defer"
 	ActionDecide  Action = "decide"  // the leader evaluates the result
 	ActionRequeue Action = "requeue" // the attempt does not count
+
+	// These discard the attempt. A durable function continues from its last wait or commit.
+
+	ActionRedeliver Action = "redeliver" // at once, at the cost of a delivery
+	ActionPostpone  Action = "postpone"  // after a delay, at no cost
+	ActionRollBack  Action = "roll_back" // after a conflict in the key-value state, at the cost of a retry
 )
 
 // Revocation says how a revoke affects an attempt that has ended.
@@ -76,6 +88,9 @@ type Verdict struct {
 func (e *AttemptEnd) Verdict() Verdict {
 	if e.interrupted() {
 		return Verdict{Action: ActionRequeue}
+	}
+	if e.lost() {
+		return Verdict{Action: ActionRedeliver}
 	}
 	v := Verdict{Revocation: e.revocation()}
 	unfinished := e.StartsChildren || e.Defers || e.NeedsDecision
@@ -112,6 +127,11 @@ func (e *AttemptEnd) interrupted() bool {
 	return (e.Terminated || e.Stopped) && (e.StartsChildren || e.Defers)
 }
 
+// lost reports whether the attempt counts as if its worker had been lost.
+func (e *AttemptEnd) lost() bool {
+	return e.Error != nil && (e.Error.IsLoss() || e.Error.Type == ErrOutage && e.AckEarly)
+}
+
 func (e *AttemptEnd) revocation() Revocation {
 	if e.Waits && e.Revoked && !e.Terminated {
 		return RevokeStartsCleanup
@@ -133,20 +153,20 @@ func (e *AttemptEnd) revocation() Revocation {
 }
 
 func (e *AttemptEnd) afterFailure(err *Error, r Revocation) Action {
-	retry := e.Retry.Allows(err, e.Retries)
 	cleaningUp := e.CleaningUp || r == RevokeStartsCleanup
-	// A retry from the first line would repeat the work that was revoked, not its cleanup.
-	retryResumes := retry && e.Resumed && !err.Restart
+	conflicts := err == e.Rejection && err.Type == ErrStateConflict // no exception has left the function
 	switch {
 	case r == RevokeForbidsMore, r == RevokePropagated, err.Type == ErrRevoked:
 		return ActionRevoke
-	case err.Postpones():
-		return ActionRetry
-	case cleaningUp && !retryResumes:
+	case err.Postpones(), err.Type == ErrOutage && e.Outages < OutageBackoff().Max:
+		return ActionPostpone
+	case conflicts && e.Retry.Allows(err, e.Retries):
+		return ActionRollBack
+	case cleaningUp: // a retry would repeat the work that was revoked
 		return ActionRevoke
 	case err.Type == ErrSkipped:
 		return ActionSkip
-	case retry:
+	case e.Retry.Repeats(err, e.Retries, e.Durable):
 		return ActionRetry
 	}
 	return ActionFail

@@ -1,6 +1,9 @@
 package queue
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestVerdict_followsFromTheFacts(t *testing.T) {
 	var (
@@ -28,9 +31,20 @@ func TestVerdict_followsFromTheFacts(t *testing.T) {
 		{"failure with a retry left", AttemptEnd{Error: failed, Retry: once}, Verdict{Action: ActionRetry}},
 		{"failure of the last retry", AttemptEnd{Error: failed, Retry: once, Retries: 1}, Verdict{Action: ActionFail}},
 		{"skip despite a policy", AttemptEnd{Error: &Error{Type: ErrSkipped}, Retry: once}, Verdict{Action: ActionSkip}},
-		{"postponed without a policy", AttemptEnd{Error: postponed}, Verdict{Action: ActionRetry}},
+		{"postponed without a policy", AttemptEnd{Error: postponed}, Verdict{Action: ActionPostpone}},
 		{"rejected children", AttemptEnd{StartsChildren: true, Rejection: failed}, Verdict{Action: ActionFail}},
 		{"rejected deferral with a retry left", AttemptEnd{Defers: true, Rejection: failed, Retry: once}, Verdict{Action: ActionRetry}},
+
+		{"failure after a wait", AttemptEnd{Error: failed, Retry: once, Durable: true}, Verdict{Action: ActionFail}},
+		{"retryable class after a wait", AttemptEnd{Error: &Error{Retry: new(true)}, Retry: once, Durable: true}, Verdict{Action: ActionFail}},
+		{"explicit retry after a wait", AttemptEnd{Error: &Error{Retry: new(true), Restart: true}, Durable: true}, Verdict{Action: ActionRetry}},
+		{"conflict after a wait", AttemptEnd{Rejection: &Error{Type: ErrStateConflict}, Retry: once, Durable: true}, Verdict{Action: ActionRollBack}},
+		{"raised conflict after a wait", AttemptEnd{Error: &Error{Type: ErrStateConflict}, Retry: once, Durable: true}, Verdict{Action: ActionFail}},
+		{"lost sandbox", AttemptEnd{Error: &Error{Type: ErrCrashed}, Retry: once}, Verdict{Action: ActionRedeliver}},
+		{"lost relay", AttemptEnd{Error: &Error{Type: ErrWorkerLost}}, Verdict{Action: ActionRedeliver}},
+		{"lost database", AttemptEnd{Error: &Error{Type: ErrOutage}}, Verdict{Action: ActionPostpone}},
+		{"lost database with early ack", AttemptEnd{Error: &Error{Type: ErrOutage}, AckEarly: true}, Verdict{Action: ActionRedeliver}},
+		{"database lost for too long", AttemptEnd{Error: &Error{Type: ErrOutage}, Outages: OutageBackoff().Max}, Verdict{Action: ActionFail}},
 
 		{"killed by a stop", AttemptEnd{Error: killed, Terminated: true}, Verdict{Action: ActionRequeue}},
 		{"succeeded before the kill", AttemptEnd{Terminated: true, Stopped: true}, Verdict{Action: ActionSucceed}},
@@ -52,11 +66,21 @@ func TestVerdict_followsFromTheFacts(t *testing.T) {
 		{"cleanup is terminated", cleanup(AttemptEnd{StartsChildren: true, Revoked: true, Terminated: true}), Verdict{ActionRevoke, RevokeCaught, true}},
 		{"cleanup raises the cancellation", cleanup(AttemptEnd{Error: cancelled, Retry: once}), Verdict{ActionRevoke, RevokePropagated, false}},
 		{"cleanup fails", cleanup(AttemptEnd{Error: failed}), Verdict{Action: ActionRevoke}},
-		{"cleanup fails with a retry left", cleanup(AttemptEnd{Error: failed, Retry: once}), Verdict{Action: ActionRetry}},
+		{"cleanup fails with a retry left", cleanup(AttemptEnd{Error: failed, Retry: once}), Verdict{Action: ActionRevoke}},
 		{"cleanup asks for a restart", cleanup(AttemptEnd{Error: &Error{Type: "Retry", Restart: true}, Retry: once}), Verdict{Action: ActionRevoke}},
 	} {
 		if got := c.end.Verdict(); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
 		}
+	}
+}
+
+func TestOutageBackoff_lastsAtLeastAnHour(t *testing.T) {
+	var total time.Duration
+	for n := range OutageBackoff().Max {
+		total += time.Duration(OutageBackoff().Delay(n+1, 0))
+	}
+	if total < time.Hour {
+		t.Errorf("the shortest delays add up to %v", total)
 	}
 }

@@ -49,6 +49,9 @@ type View struct {
 	WaitsUntil int64 `codec:"-"`
 	// Resumes counts how many times the task was deferred.
 	Resumes uint32
+	// Durable reports that the task's current call, or the call that failed, has waited or made an exactly_once commit.
+	// Starting it again would repeat finished work.
+	Durable bool
 	// Retries counts the retries of an unfinished task.
 	Retries uint32 `codec:"-"`
 	// Decisions counts the leader's decisions about a workflow's node.

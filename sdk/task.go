@@ -163,11 +163,6 @@ func (s *TaskService) Signal(ctx context.Context, id, name string, value any) (*
 	return exchange[wire.Submitted](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/signals/"+escape(name), value)
 }
 
-// Restart runs a waiting durable function again from its beginning, with the newest version of its module.
-func (s *TaskService) Restart(ctx context.Context, id string) (*wire.Submitted, error) {
-	return exchange[wire.Submitted](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/restart", nil)
-}
-
 // RevokeAll revokes all tasks that match, and returns their number. With a
 // limit it sends a single request, otherwise as many as needed.
 func (s *TaskService) RevokeAll(ctx context.Context, which wire.RevokeMany) (int, error) {

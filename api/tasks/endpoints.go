@@ -39,11 +39,6 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Anything().WithExample(endpoint.Object{"amount": 25}),
 			Replies: endpoint.Replies(200, "The task.", endpoint.Of[wire.Submitted]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, string(command.CodeQuota)}},
-		{Method: "POST", Path: "/v1/tasks/:id/restart", Do: h.restartTask, Tag: "tasks", Needs: auth.Operate, Summary: "Restart a waiting task",
-			About:   "It starts at its first line with the newest code, and keeps its checkpoint and signals. The children that it waits for are cancelled.",
-			Traits:  endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
-			Replies: endpoint.Replies(200, "The task.", endpoint.Of[wire.Submitted]()),
-			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeAlreadyEnded, wire.CodeRunning, string(command.CodeTaskNotFound)}},
 		{Method: "POST", Path: "/v1/tasks/revoke", Do: h.revokeTasks, Tag: "tasks", Needs: auth.Submit, Summary: "Revoke all tasks that match",
 			About: "Revokes unfinished tasks that match all of the given filters. One request revokes up to limit tasks: if more is true, repeat it. " +
 				"At least one of labels, queue and task is required. Running tasks are revoked only if terminate is true.",

@@ -24,17 +24,7 @@ func (h *Handlers) signalTask(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.changeUnfinished(req, &command.SignalTask{Namespace: req.Namespace, ID: req.ID, Name: name, Value: value, Idem: req.Idempotency})
-}
-
-// restartTask lets a waiting task start at its first line.
-func (h *Handlers) restartTask(req *endpoint.Request) error {
-	return h.changeUnfinished(req, &command.RestartTask{Namespace: req.Namespace, ID: req.ID, Idem: req.Idempotency})
-}
-
-// changeUnfinished proposes a command for an unfinished task, and responds with the task's state.
-func (h *Handlers) changeUnfinished(req *endpoint.Request, c command.Command) error {
-	r, index, err := req.Propose(c)
+	r, index, err := req.Propose(&command.SignalTask{Namespace: req.Namespace, ID: req.ID, Name: name, Value: value, Idem: req.Idempotency})
 	if err != nil && r.Code != command.CodeNotFound {
 		return err
 	}
@@ -47,12 +37,10 @@ func (h *Handlers) changeUnfinished(req *endpoint.Request, c command.Command) er
 		return req.Send(http.StatusOK, &wire.Submitted{ID: req.ID.String(), State: queue.Pending.String()})
 	case !ok && req.ID == req.ID.Run():
 		return submit.Refuse(wire.CodeNotFound, "%s is the id of a run: use the id of one of its tasks", req.ID)
-	case !ok:
-		return err
-	case v.State.Final():
+	case ok && v.State.Final():
 		return submit.Refuse(wire.CodeAlreadyEnded, "task %s has already finished: %s", req.ID, v.State)
 	}
-	return submit.Refuse(wire.CodeConflict, "the run has not reached task %s yet, so it cannot be restarted", req.ID)
+	return err
 }
 
 // Records opens the records of functions.

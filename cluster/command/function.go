@@ -17,10 +17,3 @@ type SignalTask struct {
 	Value     []byte // one JSON text
 	Idem      *Idempotency
 }
-
-// RestartTask lets a waiting task start at its first line, with the newest version of its module.
-type RestartTask struct {
-	Namespace string
-	ID        queue.ID
-	Idem      *Idempotency
-}

@@ -66,7 +66,6 @@ var verbs = [...]struct {
 	41: {blank[DismissFailures], false, FirstVersion},
 	42: {blank[SaveRecord], false, FirstVersion}, // a running task needs it to finish
 	43: {blank[SignalTask], true, FirstVersion},
-	44: {blank[RestartTask], true, FirstVersion},
 }
 
 func (*Submit) isCommand()              {}
@@ -112,7 +111,6 @@ func (*Authorized) isCommand()          {}
 func (*DismissFailures) isCommand()     {}
 func (*SaveRecord) isCommand()          {}
 func (*SignalTask) isCommand()          {}
-func (*RestartTask) isCommand()         {}
 
 func blankAuthorized() Command { return &Authorized{Command: &Continue{}} }
 

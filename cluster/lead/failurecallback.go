@@ -22,7 +22,8 @@ func (t *term) addFailureCallback(ctx context.Context, r *command.TaskResult) er
 	if !ok || task.Fence != r.Fence {
 		return nil // the state machine refuses the result
 	}
-	name, err := t.cfg.Submitter.FailureCallback(&task.Spec, task.Spec.Retry.Allows(e, task.Retries))
+	retries := !e.IsLoss() && task.Spec.Retry.Repeats(e, task.Retries, task.Durable) // only the last loss starts its callback
+	name, err := t.cfg.Submitter.FailureCallback(&task.Spec, retries)
 	if err != nil || name == "" {
 		return err
 	}

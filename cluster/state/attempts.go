@@ -58,6 +58,16 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 		as.sessions.requeueStopped(t, o, worker)
 		return
 	}
+	if verdict.Action == queue.ActionRedeliver {
+		if t.spec.AckEarly || t.losses()+1 >= t.spec.MaxDeliveries { // no other attempt will take its number
+			as.saveAttempt(t.id, t.ended()+1, worker, o)
+			as.attachBlobs(t, r.Blobs)
+			as.startFailureCallback(t, r.Runs)
+		}
+		o.Error.Type = queue.ErrWorkerLost
+		as.sessions.releaseLostAssignment(t, worker, true, o)
+		return
+	}
 
 	t.delivery++
 	as.queues.recordSpeed(t.spec, o)
@@ -69,6 +79,7 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	as.attachBlobs(t, r.Blobs)
 
 	switch {
+	case verdict.Action == queue.ActionPostpone:
 	case !o.OK:
 		as.startFailureCallback(t, r.Runs)
 	case verdict.DropRequests:
@@ -90,15 +101,29 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 		as.tasks.deferTask(t, o, worker)
 	case queue.ActionDecide:
 		as.tasks.requestResultDecision(t, o, worker)
-	case queue.ActionRetry:
-		as.tasks.scheduleRetry(t, o, worker)
+	case queue.ActionRetry, queue.ActionPostpone, queue.ActionRollBack:
+		as.tasks.scheduleRetry(t, verdict.Action, o, worker)
 	case queue.ActionRevoke:
 		as.endRevoked(t, o, worker)
 	case queue.ActionSkip:
 		as.tasks.end(t, queue.Skipped, o, worker)
 	default:
+		if end.Durable && end.Retry.Allows(o.Error, end.Retries) {
+			o.Error = notRetried(o.Error, t.id)
+		}
 		as.tasks.end(t, queue.Failure, o, worker)
 	}
+}
+
+// notRetried adds to an error why the retry policy of a durable function does not apply.
+func notRetried(e *queue.Error, id queue.ID) *queue.Error {
+	var cause any = e.Message
+	if e.Reason.Code != "" {
+		cause = e.Reason
+	}
+	explained := queue.NewError(e.Type, "not_retried", cause, id)
+	explained.ExitCode, explained.Trace = e.ExitCode, e.Trace
+	return explained
 }
 
 // describeEnd collects the facts on which the verdict depends.
@@ -107,12 +132,17 @@ func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd
 	end := queue.AttemptEnd{
 		Retry:           t.spec.Retry,
 		Retries:         t.retries,
+		Durable:         t.extra.isDurable(),
+		AckEarly:        t.spec.AckEarly,
 		Revoked:         t.flags&flagRevoked != 0,
 		Terminated:      t.flags&flagTerminate != 0,
 		Stopped:         as.sessions.mustStop(t.spec),
 		Resumed:         wait != nil,
 		CleaningUp:      t.extra.cleansUp(),
 		SawCancellation: wait != nil && (wait.cancelled || wait.shielded),
+	}
+	if f := t.extra.continuationOrNil(); f != nil {
+		end.Outages = f.outages
 	}
 	if !o.OK {
 		end.Error = o.Error
@@ -320,7 +350,7 @@ func (as *attempts) addSharedFiles(r *run, digest string) {
 	as.blobs.Extend(h, digest)
 }
 
-// saveReplayLog replaces a record during an attempt.
+// saveReplayLog replaces a record during an attempt. The result names the current series of commit markers.
 func (as *attempts) saveReplayLog(c *command.SaveRecord) command.Result {
 	t := as.taskTable.byID[c.ID]
 	if t == nil || t.assignment == nil || t.assignment.fence != c.Fence {
@@ -335,5 +365,8 @@ func (as *attempts) saveReplayLog(c *command.SaveRecord) command.Result {
 	if f.wait != nil {
 		f.wait.fixed = true
 	}
-	return command.Result{}
+	if f.commits.report(c.Record.Commits) {
+		t.madeProgress()
+	}
+	return command.Result{IDs: []queue.ID{t.id}, Version: f.commits.series}
 }

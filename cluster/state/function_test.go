@@ -18,7 +18,8 @@ var functionVerbs = []string{"submit", "run", "wait", "wait", "wait", "wait", "f
 	"control", "purge", "sizes", "flow", "node", "space"}
 
 func (g *generator) record() *queue.OpaqueRecord {
-	return &queue.OpaqueRecord{Data: g.data("record", "r", queue.MaxInlineRecord), Blob: g.pick("record blob", "", "sha256:01"), Code: []string{"sha256:02"}}
+	return &queue.OpaqueRecord{Data: g.data("record", "r", queue.MaxInlineRecord), Blob: g.pick("record blob", "", "sha256:01"), Code: []string{"sha256:02"},
+		Commits: rapid.Uint32Range(0, 2).Draw(g.t, "commits")}
 }
 
 func (g *generator) flip(name string) bool { return rapid.Bool().Draw(g.t, name) }
@@ -33,7 +34,8 @@ func (g *generator) waitCommand() command.Command {
 	r := command.TaskResult{ID: a.ID, Fence: a.Fence, Outcome: queue.Outcome{OK: true, Record: g.record()}}
 	g.deferral(a, &r)
 	if r.Outcome.Defer == nil {
-		r.Outcome.OK, r.Outcome.Error = false, &queue.Error{Type: g.pick("type", queue.ErrTrap, queue.ErrCancelled), Restart: g.flip("restart")}
+		r.Outcome.OK, r.Outcome.Error = false, &queue.Error{Type: g.pick("type", queue.ErrTrap, queue.ErrCancelled, queue.ErrCrashed, queue.ErrOutage),
+			Restart: g.flip("restart")}
 	} else if d := r.Outcome.Defer; g.flip("more") {
 		d.Any, d.Cancelled, d.Signals = g.flip("any"), g.flip("cancelled"), []string{"a"}
 		d.Wait = append(d.Wait, g.runs[max(0, len(g.runs)-2):]...)
@@ -48,14 +50,12 @@ func (g *generator) functionCommand() command.Command {
 		return g.nothing()
 	}
 	a := rapid.SampledFrom(all).Draw(g.t, "function")
-	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "restart", "revoke", "start") {
+	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "revoke", "start") {
 	case "signal":
 		a.ID = a.ID.Plus(rapid.Uint32Range(0, 1).Draw(g.t, "next task"))
 		return &command.SignalTask{Namespace: namespace, ID: a.ID, Name: g.pick("signal", "a", "b"), Value: []byte("1")}
 	case "save":
 		return &command.SaveRecord{ID: a.ID, Fence: a.Fence, Record: *g.record()}
-	case "restart":
-		return &command.RestartTask{Namespace: namespace, ID: a.ID}
 	case "start":
 		return &command.Submit{Namespace: namespace, Runs: []command.NewRun{g.newRun(namespace)}, Holder: a.ID}
 	default:
@@ -68,21 +68,21 @@ func (w *goldenWriter) function() {
 	s := w.do(&command.OpenSession{Worker: "functions", Namespaces: []string{storySpace}}).Results[0].Session
 	w.do(&command.SetLimit{Session: s, Seq: 1, Running: 1})
 	id, a := w.submit()
-	record := queue.OpaqueRecord{Data: []byte("r"), Blob: "sha256:0b", Code: []string{"sha256:0c"}}
+	record := queue.OpaqueRecord{Data: []byte("r"), Blob: "sha256:0b", Base: "sha256:0d", Commits: 1, Code: []string{"sha256:0c"}}
 	end := func(o queue.Outcome) {
 		o.Record = &record
 		w.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: id, Fence: a.Effects.Assigned[0].Fence, Outcome: o}}})
 	}
 	w.do(&command.SaveRecord{ID: id, Fence: a.Effects.Assigned[0].Fence, Record: record}, &command.Submit{Namespace: storySpace, Holder: id})
-	wait := queue.Outcome{OK: true, Defer: &queue.Deferral{Any: true, Cancelled: true, Signals: []string{"go"}}}
+	wait := queue.Outcome{OK: true, Defer: &queue.Deferral{Any: true, Cancelled: true, Restartable: true, Signals: []string{"go"}}}
 	end(wait)
 	a = w.do(&command.SignalTask{Namespace: storySpace, ID: id, Name: "go", Value: []byte("1"), Idem: w.idem("signal")})
 	end(wait)
-	a = w.do(&command.RestartTask{Namespace: storySpace, ID: id, Idem: w.idem("restart")})
+	a = w.do(&command.SignalTask{Namespace: storySpace, ID: id, Name: "go", Value: []byte("2")})
 	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap, Restart: true}})
 	stage := w.id()
 	w.do(&command.Stage{Namespace: storySpace, Stage: stage}, &command.SubmitStaged{Namespace: storySpace, Stage: stage, Parts: 1, Holder: id})
-	w.attempt(&command.SaveRecord{ID: id}, &command.SignalTask{ID: id}, &command.RestartTask{ID: id}, &command.EndSession{Session: s})
+	w.attempt(&command.SaveRecord{ID: id}, &command.SignalTask{ID: id}, &command.EndSession{Session: s})
 }
 
 // functionRig has a function that is running its first attempt.
@@ -187,7 +187,7 @@ func TestFunction_receivesEachSignalOnce(t *testing.T) {
 		r.want(want)
 		r.loseWorker() // in all, as often as max_deliveries
 		r.want(want)
-		r.fails(queue.Error{Type: "ValueError"})
+		r.fails(queue.Error{Type: queue.ErrOutage})
 		r.after(60e9) // also after expires
 		r.want(want)
 	}
@@ -265,7 +265,7 @@ func TestFunction_cleansUpAfterARevoke(t *testing.T) {
 			r.waits(queue.Deferral{Wait: []queue.ID{childID(1)}})
 		},
 		"lost":     func(r *functionRig) { running(r); r.revoke(); r.loseWorker() },
-		"retrying": func(r *functionRig) { running(r); r.fails(queue.Error{Type: "E"}); r.revoke() },
+		"retrying": func(r *functionRig) { running(r); r.fails(queue.Error{Type: queue.ErrOutage}); r.revoke() },
 		"pending": func(r *functionRig) {
 			running(r)
 			r.do(&command.EndSession{Session: r.session})
@@ -337,17 +337,6 @@ func TestFunction_restartsAtItsFirstLine(t *testing.T) {
 	r.fails(queue.Error{Type: "Retry", Restart: true})
 	r.after(60e9)
 	r.want("first line")
-	restart, prune := &command.RestartTask{Namespace: "default", ID: r.id}, &command.DeleteDocument{Kind: command.KindModule, Namespace: "default", Name: "mod"}
-	r.answers(restart, command.CodeRunning)
-	r.waits(forSignals)
-	r.do(&command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Digest: "new", Attributes: command.Attributes{Tasks: []string{"main"}}})
-	prune.Version = 1
-	r.answers(prune, command.CodeInUse)
-	if a := r.do(restart).Effects.Assigned; a[0].Digest != "new" {
-		t.Fatalf("%+v", a)
-	}
-	r.want("first line")
-	r.do(prune)
 	r.finish(r.id, done("1"))
 	r.wantNothingLeft()
 }

@@ -265,8 +265,6 @@ func (m *Machine) do(c command.Command) command.Result {
 		return m.attempts.saveReplayLog(c)
 	case *command.SignalTask:
 		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.runs.signal(c) })
-	case *command.RestartTask:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.tasks.restart(c) })
 	case *command.AppendAudit:
 		return m.audit.Append(c)
 	case *command.Reencrypt:

@@ -135,11 +135,13 @@ func (r *decisionRecord) restore() *pendingDecision {
 }
 
 type continuationRecord struct {
-	Log, FailedLog replayLogRecord
-	Wait           *waitRecord
-	Inbox          []signalRecord
-	Skipped        uint32
-	Revoked        bool
+	Log, FailedLog               replayLogRecord
+	Wait                         *waitRecord
+	Inbox                        []signalRecord
+	Skipped                      uint32
+	Revoked                      bool
+	Series, Commits, MostCommits uint32
+	Outages                      uint32
 }
 
 type waitRecord struct {
@@ -149,6 +151,7 @@ type waitRecord struct {
 	Open             []queue.ID
 	Signal           uint64
 	Cancelled, Fixed bool
+	Restartable      bool
 }
 
 func (c *continuation) toRecord() *continuationRecord {
@@ -156,12 +159,14 @@ func (c *continuation) toRecord() *continuationRecord {
 		return nil
 	}
 	r := &continuationRecord{Log: c.record.record(), FailedLog: c.failed.record(), Skipped: c.skipped, Revoked: c.revoked}
+	r.Series, r.Commits, r.MostCommits = c.commits.series, c.commits.current, c.commits.highest
+	r.Outages = c.outages
 	for _, s := range c.inbox {
 		r.Inbox = append(r.Inbox, s.record())
 	}
 	if w := c.wait; w != nil {
 		r.Wait = &waitRecord{
-			Runs: w.runs, Signals: w.signals, Any: w.any, Shielded: w.shielded,
+			Runs: w.runs, Signals: w.signals, Any: w.any, Shielded: w.shielded, Restartable: w.restartable,
 			Open: w.open, Signal: w.signal, Cancelled: w.cancelled, Fixed: w.fixed,
 		}
 	}
@@ -170,12 +175,14 @@ func (c *continuation) toRecord() *continuationRecord {
 
 func (r *continuationRecord) restore() *continuation {
 	c := &continuation{record: r.Log.restore(), failed: r.FailedLog.restore(), skipped: r.Skipped, revoked: r.Revoked}
+	c.commits = commitCount{series: r.Series, current: r.Commits, highest: r.MostCommits}
+	c.outages = r.Outages
 	for _, s := range r.Inbox {
 		c.inbox = append(c.inbox, s.restore())
 	}
 	if w := r.Wait; w != nil {
 		c.wait = &lastWait{
-			runs: w.Runs, signals: w.Signals, any: w.Any, shielded: w.Shielded,
+			runs: w.Runs, signals: w.Signals, any: w.Any, shielded: w.Shielded, restartable: w.Restartable,
 			open: w.Open, signal: w.Signal, cancelled: w.Cancelled, fixed: w.Fixed,
 		}
 	}

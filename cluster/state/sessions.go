@@ -108,7 +108,9 @@ func (ss *sessions) stepEnding(e *ending) bool {
 	for e.s.head != nil && ss.entry.Budget > 0 {
 		ss.entry.Spend()
 		t := e.s.head
-		ss.releaseLostAssignment(t, e.begun[t.assignment.fence])
+		begun := e.begun[t.assignment.fence]
+		ss.unassign(t)
+		ss.releaseLostAssignment(t, e.s.worker, begun, &queue.Outcome{Error: queue.NewError(queue.ErrWorkerLost, "worker_lost")})
 	}
 	if e.s.head != nil {
 		return false
@@ -119,28 +121,22 @@ func (ss *sessions) stepEnding(e *ending) bool {
 	return true
 }
 
-// releaseLostAssignment releases a task whose worker is lost. Only an attempt
+// releaseLostAssignment decides about an unassigned task whose worker, sandbox or relay was lost. Only an attempt
 // that is known to have begun counts as a delivery. A task with AckEarly fails
 // in any case, because it must run at most once.
-func (ss *sessions) releaseLostAssignment(t *task, begun bool) {
-	worker := t.assignment.session.worker
-	ss.unassign(t)
-	lost := queue.NewError(queue.ErrWorkerLost, "worker_lost")
+func (ss *sessions) releaseLostAssignment(t *task, worker string, begun bool, lost *queue.Outcome) {
 	switch {
 	case t.flags&flagRevoked != 0:
 		ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t.ref())}, worker)
 	case t.stopped():
 		ss.requeueStopped(t, &queue.Outcome{}, worker)
 	case t.spec.AckEarly:
-		ss.tasks.end(t, queue.Failure, &queue.Outcome{Error: lost}, worker)
+		ss.tasks.end(t, queue.Failure, lost, worker)
 	case begun:
 		t.delivery++
-		// delivery also counts attempts that ended. It may wrap if a task is
-		// deferred very often, but the difference of the two uint16 values is
-		// still right.
-		if t.delivery-uint16(t.ended()) >= t.spec.MaxDeliveries {
+		if t.losses() >= t.spec.MaxDeliveries {
 			t.ensureExtra().worker = worker
-			ss.tasks.deadLetter(t, lost)
+			ss.tasks.deadLetter(t, cloneError(lost.Error))
 			return
 		}
 		ss.tasks.requeue(t)
@@ -368,7 +364,7 @@ func (ss *sessions) assigned(t *task) Assigned {
 		Attempt: t.ended() + 1, Delivery: uint32(t.delivery) + 1, Retries: t.retries, PayloadOf: t.id, Client: t.extra.clientID(),
 	}
 	if t.extra.lastWait() != nil { // delivery can have wrapped
-		a.Delivery = a.Attempt + uint32(t.delivery-uint16(t.ended()))
+		a.Delivery = a.Attempt + uint32(t.losses())
 	}
 	a.Root, a.Parent = ss.originOf(t.ref())
 	if r := ss.runWithSharedFiles(t.ref()); r != nil {

@@ -140,6 +140,10 @@ func (t *task) ended() uint32 {
 	return n
 }
 
+// losses returns the number of lost attempts since the last wait or commit. The field delivery also counts attempts that
+// ended. It may wrap if a task is deferred very often, but the difference of the two uint16 values is still right.
+func (t *task) losses() uint16 { return t.delivery - uint16(t.ended()) }
+
 func (tt *taskTable) forgetUnique(t *task) {
 	if t.extra == nil || t.extra.unique == "" {
 		return
@@ -168,7 +172,7 @@ func (t *task) view() queue.View {
 		v.RetryOf, v.RetriedAs = x.retryOf, x.retriedAs
 		v.Error, v.Worker, v.StartedAt = x.lastError, x.worker, x.started
 		v.FinishedAt, v.RemovedAt, v.Usage = x.finished, x.removedAt, x.usage
-		v.Resumes = x.resumes
+		v.Resumes, v.Durable = x.resumes, x.isDurable()
 		if a := x.decision; a != nil {
 			v.Decisions, v.Signal = a.decisions, a.signal
 			v.ResultPending = a.ran != nil

@@ -116,19 +116,28 @@ func (ts *tasks) requeue(t *task) {
 	ts.makeReady(t)
 }
 
-// scheduleRetry schedules the next attempt of a task.
-func (ts *tasks) scheduleRetry(t *task, o *queue.Outcome, worker string) {
+// scheduleRetry schedules the next attempt of a task. Only with ActionRetry does it start a new call.
+func (ts *tasks) scheduleRetry(t *task, action queue.Action, o *queue.Outcome, worker string) {
 	random := ts.random(t.id, t.retries)
-	if o.Error.Postpones() {
-		t.ensureContinuation().skipped++
+	var delay int64
+	if action == queue.ActionPostpone {
+		f := t.ensureContinuation()
+		f.skipped++
 		t.extra.resumes++
+		if o.Error.Type == queue.ErrOutage {
+			f.outages++
+		}
+		delay = queue.OutageBackoff().Delay(f.outages, random)
 	} else {
 		t.retries++
+		delay = t.spec.Retry.Delay(t.retries, random)
+	}
+	if f := t.extra.continuationOrNil(); f != nil && action == queue.ActionRetry {
+		f.dropReplayLog(ts.ledger, t)
 	}
 	ts.countsOf(t.spec).Count(history.Retry)
-	delay := o.Error.After
-	if delay <= 0 {
-		delay = t.spec.Retry.Delay(t.retries, random)
+	if o.Error.After > 0 {
+		delay = o.Error.After
 	}
 	x := t.ensureExtra()
 	x.lastError, x.worker, x.started = cloneError(o.Error), worker, o.Started

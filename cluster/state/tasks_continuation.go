@@ -22,14 +22,37 @@ type continuation struct {
 	// skipped counts the task's resumes that have left no state of DEFER for the next attempt.
 	skipped uint32
 	revoked bool // it runs only to clean up
+	commits commitCount
+	outages uint32 // see queue.AttemptEnd.Outages
 }
+
+// commitCount follows the exactly_once commits of a task. The commits between two waits form a series.
+type commitCount struct {
+	// series counts the earlier series. It is part of the key of each commit marker. It depends on nothing but commits, so a
+	// task that was restored from a backup runs into the markers that it wrote after the backup, however often it has waited.
+	series uint32
+	// current is the number of commits in the current series, as last reported. It decreases if an announced commit fails.
+	current uint32
+	// highest is the maximum of current. An attempt that always crashes at the same commit does not raise it.
+	highest uint32
+}
+
+// report stores the number of commits in the current series, and reports whether the function has come further than before.
+func (c *commitCount) report(n uint32) (progress bool) {
+	progress = n > c.highest
+	c.current, c.highest = n, max(n, c.highest)
+	return progress
+}
+
+func (c *commitCount) endSeries() { *c = commitCount{series: c.series + min(c.current, 1)} }
 
 // lastWait is a function's last wait, with its answer. All attempts get that answer, until one of them stores the next record.
 type lastWait struct {
-	runs     []queue.ID
-	signals  []string
-	any      bool
-	shielded bool // a revoke does not end it
+	runs        []queue.ID
+	signals     []string
+	any         bool
+	shielded    bool // a revoke does not end it
+	restartable bool // see queue.Deferral.Restartable
 
 	open      []queue.ID // the runs that had not ended
 	signal    uint64     // number of the signal in the inbox, or 0
@@ -113,6 +136,22 @@ func (x *extra) deferrals() uint32 {
 	return x.resumeCount() - cmp.Or(x.continuationOrNil(), &continuation{}).skipped
 }
 
+// isDurable reports whether starting the current call again would repeat finished work.
+func (x *extra) isDurable() bool {
+	f := x.continuationOrNil()
+	if f != nil && f.wait != nil {
+		return !f.wait.restartable
+	}
+	return f != nil && f.commits.current > 0
+}
+
+// madeProgress notes a wait or a commit. The task can no longer expire, and its losses are counted from here.
+func (t *task) madeProgress() {
+	t.expires = 0
+	t.delivery = uint16(t.ended())
+	t.extra.continuation.outages = 0
+}
+
 // minSleep is the shortest time limit of a wait, in nanoseconds.
 const minSleep = int64(1e6)
 
@@ -120,10 +159,11 @@ const minSleep = int64(1e6)
 func (ts *tasks) beginWait(t *task, o *queue.Outcome) {
 	f, d := t.ensureContinuation(), t.extra.deferral
 	f.record.replace(ts.ledger, t, keys.KindRecord, o.Record)
-	w := &lastWait{runs: o.Defer.Wait, signals: o.Defer.Signals, any: o.Defer.Any, shielded: o.Defer.Cancelled}
+	w := &lastWait{runs: o.Defer.Wait, signals: o.Defer.Signals, any: o.Defer.Any, shielded: o.Defer.Cancelled, restartable: o.Defer.Restartable}
 	f.wait = w
 	f.skipped++
-	t.expires, t.delivery = 0, uint16(t.ended()) // it has started, and max_deliveries applies between two waits
+	f.commits.endSeries()
+	t.madeProgress()
 	ended := len(w.runs) > 0 && len(d.wait) == 0 || w.any && slices.ContainsFunc(w.runs, func(id queue.ID) bool { return !slices.Contains(d.wait, id) })
 	switch {
 	case ended, f.revoked && !w.shielded, f.chooseSignal():
@@ -165,7 +205,7 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 		}
 		f.failed.replace(ts.ledger, t, keys.KindFailedRecord, o.Record)
 	}
-	if o.OK && !o.Waits() || !o.OK && o.Error.Restart {
+	if o.OK && !o.Waits() {
 		f.dropReplayLog(ts.ledger, t)
 	}
 }
@@ -173,7 +213,8 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 // dropReplayLog lets the next attempt start at the first line.
 func (f *continuation) dropReplayLog(lg *ledger, t *task) {
 	f.record.replace(lg, t, keys.KindRecord, nil)
-	f.wait = nil
+	f.wait, f.outages = nil, 0
+	f.commits.endSeries()
 }
 
 // dropContinuation releases what a task needs only while it is unfinished. The record of a failed attempt expires with the task.
@@ -242,46 +283,6 @@ func (tt *taskTable) unfinished(namespace string, id queue.ID) (*task, *command.
 		return nil, command.Refuse(command.CodeNotFound, "no_open_task", id)
 	}
 	return t, nil
-}
-
-// restart lets a waiting task start at its first line with the newest code. It keeps its checkpoint and its inbox.
-func (ts *tasks) restart(c *command.RestartTask) command.Result {
-	t, refused := ts.taskTable.unfinished(c.Namespace, c.ID)
-	switch {
-	case refused != nil:
-		return *refused
-	case t.assignment != nil:
-		return *command.Refuse(command.CodeRunning, "restart_while_running", c.ID)
-	case t.held() || t.extra.cleansUp() || t.spec.IsNode():
-		return *command.Refuse(command.CodeConflict, "not_restartable", c.ID)
-	}
-	old, newest := t.spec, t.spec.Spec
-	newest.Version = 0
-	doc, refused := ts.admission.moduleOf(&newest)
-	if doc == nil {
-		return *cmp.Or(refused, ts.admission.refuseBuiltin(&newest))
-	}
-	ts.entry.Spend()
-	if t.state == queue.Deferred {
-		ts.dropDeferral(t)
-		delete(ts.taskTable.deciding, t.id)
-	}
-	f := t.ensureContinuation()
-	f.dropReplayLog(ts.ledger, t)
-	ts.runTable.releaseAll(t.id)
-	useVersion(&newest, doc)
-	t.spec = ts.queues.internSpec(&newest, doc)
-	ts.queues.holdSpec(t.spec)
-	ts.queues.releaseSpec(old)
-	f.skipped = t.extra.resumeCount()
-	if t.state != queue.Pending { // a pending task keeps its turn or its time
-		ts.clearTimer(t)
-		t.setPending()
-		t.extra.deferral, t.ready, t.expires = nil, ts.entry.Now, 0
-		ts.countBlocked(t)
-		ts.requeue(t)
-	}
-	return command.Result{Version: doc.Version}
 }
 
 // Continuation says how the next attempt of a task continues. Its lists must not be changed.

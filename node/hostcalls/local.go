@@ -116,7 +116,7 @@ func (l *Local) serveStream(ctx context.Context, s peer.Stream) {
 		}
 		session, err := l.openStream(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
 		if errors.Is(err, capability.ErrUnavailable) {
-			err = fmt.Errorf("%w: %w", remote.ErrLost, err)
+			err = fmt.Errorf("%w: %w", connect.ErrRelayLost, err)
 		}
 		return session, err
 	})
@@ -187,6 +187,9 @@ func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
 	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
 	if again {
 		return nil, &peer.Error{Code: codeRetry, Message: string(out.Data)}
+	}
+	if out.Code != 0 && errors.Is(ctx.Err(), context.Canceled) { // this server stops
+		out.Code = worker.CodeRelayLost
 	}
 	return json.Marshal(&out)
 }

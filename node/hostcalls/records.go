@@ -3,6 +3,7 @@ package hostcalls
 import (
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -169,15 +170,20 @@ func (c clusterCalls) recordKeys(namespace string) (keys generations, version ui
 }
 
 // Save implements capability.Records.
-func (c *recordCalls) Save(ctx context.Context, task queue.ID, fence queue.Fence, encoded []byte) error {
+func (c *recordCalls) Save(ctx context.Context, task queue.ID, fence queue.Fence, encoded []byte) (series []byte, err error) {
 	r, err := queue.DecodeRecord(encoded)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if slices.ContainsFunc(r.Blobs(), func(digest string) bool { return !c.CanReference(ctx, digest) }) {
-		return errors.New("the record names a blob that this worker has not stored")
+		return nil, errors.New("the record names a blob that this worker has not stored")
 	}
-	return c.propose(ctx, task, "record", &command.SaveRecord{ID: task, Fence: fence, Record: r})
+	save := &command.SaveRecord{ID: task, Fence: fence, Record: r}
+	result, _, err := c.server.Propose(ctx, save)
+	if err := c.refusal(task, "record", save, &result, err); err != nil {
+		return nil, err
+	}
+	return binary.BigEndian.AppendUint32(result.IDs[0][:], result.Version), nil
 }
 
 // OpenedRecord is a decrypted record. It contains whatever its function has seen.
@@ -196,16 +202,22 @@ func (l *Local) OpenRecord(ctx context.Context, namespace string, task queue.ID,
 		return o, false, err
 	}
 	o.Code = r.Code
+	var base []byte
+	values := blobs.Values{Store: l.server.Blobs}
 	if r.Blob != "" {
-		if r.Data, err = (blobs.Values{Store: l.server.Blobs}).Get(ctx, r.Blob); err != nil {
-			return o, false, fmt.Errorf("fetch the record: %w", err)
-		}
+		r.Data, err = values.Get(ctx, r.Blob)
+	}
+	if err == nil && r.Base != "" {
+		base, err = values.Get(ctx, r.Base)
+	}
+	if err != nil {
+		return o, false, fmt.Errorf("fetch the record: %w", err)
 	}
 	keys, _, err := l.cluster.recordKeys(namespace)
 	if err != nil {
 		return o, false, fmt.Errorf("read the key of the records: %w", err)
 	}
 	o.Keys = keys.ring(l.secrets.Keys.Encrypting())
-	o.Data, o.Secrets, err = o.Keys.OpenRecord(r.Data, task.String())
+	o.Data, o.Secrets, err = o.Keys.OpenRecord(base, r.Data, task.String())
 	return o, err == nil, err
 }

@@ -74,8 +74,10 @@ func (r *Remote) forward(ctx context.Context, q *worker.HostCall) (out capabilit
 			return out, false
 		case errors.As(err, &said) && said.Code != codeRetry && said.Code != peer.CodeUnknownMethod:
 			return capability.Refused("the cluster could not respond"), false
+		case ctx.Err() != nil:
+			return capability.Refused("no server has responded in time"), false
 		case q.Op == abi.OpHTTP && said == nil && !errors.Is(err, peer.ErrUnreachable):
-			return capability.Refused("the server that sent the request was lost, so it may or may not have been sent"), false
+			return capability.Reply{Code: worker.CodeRelayLost}, false // the request may have been sent
 		}
 	}
 	_ = r.servers.RefreshSoon(ctx)
@@ -100,7 +102,7 @@ func (r *Remote) dialServers(ctx context.Context, q *worker.HostCall) (connect.S
 			continue
 		}
 		session, err := remote.Open(ctx, stream, request)
-		if !errors.Is(err, remote.ErrLost) {
+		if !errors.Is(err, connect.ErrRelayLost) {
 			return session, err
 		}
 	}

@@ -104,7 +104,7 @@ func (s *Set) Moved(to queue.State, err string) {
 var known = []string{
 	queue.ErrCPUTimeout, queue.ErrCrashed, queue.ErrDependency, queue.ErrExitCode, queue.ErrExpired, queue.ErrExpression, queue.ErrFatal,
 	queue.ErrInputDamaged, queue.ErrInputTooLarge, queue.ErrInvalidOutput, queue.ErrOutOfMemory, queue.ErrOutputTooLarge, queue.ErrRevoked,
-	queue.ErrSoftTimeout, queue.ErrStackOverflow, queue.ErrTimeout, queue.ErrTrap, queue.ErrUnavailable, queue.ErrWorkerLost,
+	queue.ErrOutage, queue.ErrSoftTimeout, queue.ErrStackOverflow, queue.ErrTimeout, queue.ErrTrap, queue.ErrUnavailable, queue.ErrWorkerLost,
 }
 
 func failureType(name string) string {

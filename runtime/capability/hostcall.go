@@ -78,7 +78,7 @@ type Workflows interface {
 // Records answers worker.OpRecordKey and worker.OpSaveRecord, with the rules of Cluster.
 type Records interface {
 	Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error)
-	Save(ctx context.Context, task queue.ID, fence queue.Fence, record []byte) error
+	Save(ctx context.Context, task queue.ID, fence queue.Fence, record []byte) (series []byte, err error)
 }
 
 // Reply is the result of a host call.
@@ -165,7 +165,7 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	case worker.OpRecordKey:
 		data, err = s.Records.Key(ctx, c.ID, c.Fence, len(c.Data) > 0)
 	case worker.OpSaveRecord:
-		err = s.Records.Save(ctx, c.ID, c.Fence, c.Data)
+		data, err = s.Records.Save(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpGet:
 		data, err = s.readState(ctx, c)
 	case abi.OpCommit:

@@ -65,7 +65,7 @@ type Session interface {
 	// then closes guest, and closes or keeps the connection to the system. It is always
 	// called, also if the attempt has ended in the meantime. ctx ends some seconds after
 	// the attempt. If Serve returns an error, or calls Reset, the guest sees a lost
-	// connection.
+	// connection. The exception is ErrRelayLost, which leaves guest open.
 	Serve(ctx context.Context, guest net.Conn) error
 }
 

@@ -36,6 +36,9 @@ type Error struct {
 // Error returns the message.
 func (e *Error) Error() string { return e.Message }
 
+// ErrRelayLost reports the loss of the server that carries a session for another node. It says nothing about the external system.
+var ErrRelayLost = errors.New("the server that connects the task was lost")
+
 // IsDown reports whether an error says that a system cannot be found, or accepts no connection. A direct
 // connect fails then. So Open should, too: the task then gets the error that it knows.
 func IsDown(err error) bool {

@@ -17,10 +17,6 @@ const (
 	MaxReply = 2 << 20
 )
 
-// OpExtendRecord is a host call of the sandbox itself, which no guest can make. It appends its data to the record with which the
-// attempt has started, which may be empty. When it returns, all later attempts start with the longer record.
-const OpExtendRecord int32 = 1000
-
 // HostCall is a host call that the parent must answer. The attempt waits for
 // the reply.
 type HostCall struct {
@@ -101,9 +97,10 @@ type Deferral struct {
 	Replace bool            `json:"replace,omitempty"` // the result of the only run becomes the task's
 
 	// These need a record. See queue.Deferral.
-	Any       bool     `json:"any,omitempty"`
-	Signals   []string `json:"signals,omitempty"`
-	Cancelled bool     `json:"cancelled,omitempty"`
+	Any         bool     `json:"any,omitempty"`
+	Restartable bool     `json:"restartable,omitempty"`
+	Signals     []string `json:"signals,omitempty"`
+	Cancelled   bool     `json:"cancelled,omitempty"`
 }
 
 // Check returns an error if a task cannot wait in this way. With a record, its function continues where it is.
@@ -120,7 +117,7 @@ func (d *Deferral) Check(hasRecord bool) error {
 	case len(d.State) > MaxState:
 		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", MaxState>>10)
 	case hasRecord && (d.Replace || d.State != nil), // only DEFER has these
-		!hasRecord && (d.Any || d.Cancelled || d.Signals != nil): // only WAIT has these
+		!hasRecord && (d.Any || d.Restartable || d.Cancelled || d.Signals != nil): // only WAIT has these
 		return errors.New("the wait mixes the arguments of DEFER and WAIT")
 	}
 	for _, name := range d.Signals {

@@ -74,6 +74,7 @@ const (
 	ExitTimeout                     // stopped at its deadline
 	ExitCPU                         // stopped at its limit of processor time
 	ExitDiverged                    // the guest cannot continue from its record; Message says why
+	ExitOutage                      // an exactly_once database was lost or is unreachable; Message says how
 	exitEnd
 )
 

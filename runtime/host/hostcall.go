@@ -28,7 +28,7 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 	}
 	if q.Op == frame.OpExtendRecord && !j.extended { // if the job runs again here, it must find its marks
 		longer := *j.a
-		longer.Record = slices.Concat(longer.Record, q.Data)
+		longer.Record = slices.Concat(longer.Record, frame.DecodeRecordExtension(q.Data).Parts)
 		j.a, j.extended = &longer, true
 	}
 	if q.Op == frame.OpExtendRecord {

@@ -281,7 +281,10 @@ type killEvent struct {
 }
 
 func (e killEvent) apply(l *loop) {
-	const message = "the attempt was cancelled"
+	message := "the attempt was cancelled"
+	if e.errType == queue.ErrWorkerLost {
+		message = "the worker lost its connection to a server during the attempt"
+	}
 	for _, c := range l.withdraw(e.match, func(j *job) { l.fail(j, false, e.errType, message) }) {
 		running, _ := c.page.Begun()
 		if c.at(running) == nil {

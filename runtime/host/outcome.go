@@ -95,7 +95,9 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 		return &queue.Error{Type: queue.ErrUnavailable, Message: msg}
 	case frame.ExitDiverged:
 		return &queue.Error{Type: queue.ErrDiverged, Message: "the function cannot continue from its record: " + msg +
-			". windrow task retry starts it at its first line, which repeats its side effects"}
+			". windrow task retry --from-start starts it at its first line, which repeats its side effects"}
+	case frame.ExitOutage:
+		return &queue.Error{Type: queue.ErrOutage, Message: "the exactly_once database is unavailable: " + msg}
 	case frame.ExitFail:
 		return guestFailure(r.Message)
 	default:
@@ -155,7 +157,7 @@ var reserved = map[string]bool{
 	queue.ErrOutOfMemory: true, queue.ErrStackOverflow: true, queue.ErrOutputTooLarge: true,
 	queue.ErrInputTooLarge: true, queue.ErrInputDamaged: true, queue.ErrInvalidOutput: true, queue.ErrExpression: true,
 	queue.ErrCrashed: true, queue.ErrWorkerLost: true, queue.ErrExpired: true, queue.ErrRevoked: true,
-	queue.ErrDependency: true, queue.ErrUnavailable: true, queue.ErrDiverged: true,
+	queue.ErrDependency: true, queue.ErrUnavailable: true, queue.ErrDiverged: true, queue.ErrOutage: true,
 }
 
 // guestFailure decodes the guest's description of a failure. If parts of it are

@@ -91,7 +91,8 @@ func readRuns(asks *frame.Requests, since, started int64) ([]queue.ChildRun, *qu
 }
 
 func readWait(w *frame.Deferral) (*queue.Deferral, error) {
-	d := &queue.Deferral{State: w.State, After: w.After, Replace: w.Replace, Any: w.Any, Signals: w.Signals, Cancelled: w.Cancelled}
+	d := &queue.Deferral{State: w.State, After: w.After, Replace: w.Replace, Any: w.Any, Signals: w.Signals, Cancelled: w.Cancelled,
+		Restartable: w.Restartable}
 	for _, s := range w.Wait {
 		id, err := queue.ParseID(s)
 		if err != nil || id.IsZero() || id != id.Run() {

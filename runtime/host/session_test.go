@@ -64,10 +64,12 @@ type fakeCluster struct {
 	mu      sync.Mutex
 	current int
 	record  []byte
+	series  []byte
 }
 
 func (c *fakeCluster) finish(t *testing.T, first *Attempt) {
 	t.Helper()
+	c.series = newSeries()
 	for next := *first; c.current < 500; {
 		var o queue.Outcome
 		select {
@@ -76,7 +78,7 @@ func (c *fakeCluster) finish(t *testing.T, first *Attempt) {
 		case r := <-submit(c.h, new(next)):
 			o = r.Outcome
 		}
-		if !o.OK && (!c.faults || !slices.Contains([]string{"exactly_once", "connection_lost", "ConnectionFailure", "OperationalError", "DatabaseError"}, o.Error.Type)) {
+		if !o.OK && (!c.faults || o.Error.Type != queue.ErrOutage) {
 			t.Fatalf("%+v\n%s", o.Error, o.Log)
 		}
 		c.children += int64(len(o.Children))
@@ -87,10 +89,13 @@ func (c *fakeCluster) finish(t *testing.T, first *Attempt) {
 			return
 		} else if o.OK {
 			c.record, next.Input = o.Record.Data, []byte(`{"resume":{}}`)
+			c.series = newSeries()
 		}
 	}
 	t.Fatal("the task does not end")
 }
+
+func newSeries() []byte { return fmt.Appendf(nil, "%016x0000", rand.Uint64()) }
 
 // prepare makes an attempt the current one. The channel is closed if the cluster gives it up.
 func (c *fakeCluster) prepare(a *Attempt) <-chan struct{} {
@@ -114,7 +119,9 @@ func (c *fakeCluster) prepare(a *Attempt) <-chan struct{} {
 			c.h.Kill(id, queue.ErrWorkerLost)
 			return
 		case op == frame.OpExtendRecord:
-			c.record = slices.Concat(record, data)
+			c.record = slices.Concat(record, frame.DecodeRecordExtension(data).Parts)
+			reply(0, c.series)
+			return
 		case op == abi.OpKept && number == c.current && rand.N(8) == 0:
 			c.current++
 			close(lost)

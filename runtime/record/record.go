@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
 )
 
 // Continuation is a decoded record: the state from which a durable function resumes. All its parts can be empty.
@@ -17,7 +19,9 @@ type Continuation struct {
 	// Origin leads to the memory with which the function has started. For a script, it identifies the image. For another
 	// module, it is the log of its initialization.
 	Origin []byte
-	// Snapshot is the state of the instance at a wait, from a Writer. Frames is its call stack.
+	// Base is a large snapshot from an earlier wait, or from this one. It is encoded first, so that workers can store it separately.
+	Base []byte
+	// Snapshot is the state of the instance at a wait, from a Writer. It applies on top of Base. Frames is its call stack.
 	Snapshot, Frames []byte
 	// Log has the host's answers since the snapshot, or since the start. It is compressed; see Log.Start.
 	Log []byte
@@ -25,17 +29,38 @@ type Continuation struct {
 	ExternalState []byte
 	// CommitMarkers says where the log continues in PostgreSQL.
 	CommitMarkers []byte
+	// Seed is a secret from which the key of the next commit markers is derived. Each wait has a new one.
+	Seed []byte
+}
+
+// HasSnapshot reports whether the log starts at a wait, and not at the function's first line.
+func (r *Continuation) HasSnapshot() bool { return r.Base != nil || r.Snapshot != nil }
+
+// Restore applies the record's snapshots in order. See the function Restore.
+func (r *Continuation) Restore(prepare func(memorySize uint64, globals []uint64) ([]byte, error)) error {
+	for _, snapshot := range [][]byte{r.Base, r.Snapshot} {
+		if snapshot == nil {
+			continue
+		}
+		if err := Restore(snapshot, prepare); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // parts returns the parts by their numbers.
 func (r *Continuation) parts() []*[]byte {
-	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.ExternalState, &r.CommitMarkers}
+	return []*[]byte{&r.Origin, &r.Snapshot, &r.Frames, &r.Log, &r.ExternalState, &r.CommitMarkers, &r.Seed, frame.RecordBase: &r.Base}
 }
 
 // Append encodes the record. Another one can follow, whose parts then replace those of the first.
 func (r *Continuation) Append(b []byte) []byte {
+	if len(r.Base) > 0 {
+		b = appendBytes(append(b, frame.RecordBase), r.Base)
+	}
 	for number, part := range r.parts() {
-		if len(*part) > 0 {
+		if len(*part) > 0 && number != frame.RecordBase {
 			b = appendBytes(append(b, byte(number)), *part)
 		}
 	}

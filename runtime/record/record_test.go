@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/frame"
 )
 
 func snapshotOf(memory, image []byte, limit int) (snapshot []byte, sum uint32) {
@@ -40,6 +42,34 @@ func TestSnapshot_restoresEachByte(t *testing.T) {
 		if err != nil || !bytes.Equal(memory, image) {
 			t.Errorf("%d changes are not restored: %v", changes, err)
 		}
+	}
+}
+
+func TestSnapshot_hasOnlyTheChangesSinceItsBase(t *testing.T) {
+	image, memory := make([]byte, 3*chunkSize), make([]byte, 3*chunkSize)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(memory[PageSize:])
+	base, _ := snapshotOf(memory, image, 1<<30)
+	clear(memory[PageSize : 2*PageSize]) // as in the image again
+	for range 100 {
+		memory[rand.N(len(memory))]++
+	}
+	changesFrom := func(start int) []byte {
+		var w Writer
+		w.Begin(int64(len(memory)), nil, PageSize)
+		w.Against(base)
+		for at := start; at < len(memory); at += PageSize {
+			w.Page(int64(at), (*[PageSize]byte)(memory[at:]), (*[PageSize]byte)(image[at:]))
+		}
+		return w.Finish()
+	}
+	if changesFrom(2*PageSize) != nil {
+		t.Error("a snapshot has left out a page of its base")
+	}
+	first, rest := frame.SplitRecord((&Continuation{Origin: []byte("o"), Base: base, Snapshot: changesFrom(0)}).Append(nil))
+	var c Continuation
+	err := errors.Join(c.Decode(first), c.Decode(rest), c.Restore(func(uint64, []uint64) ([]byte, error) { return image, nil }))
+	if err != nil || len(rest) > PageSize || !bytes.Equal(memory, image) {
+		t.Errorf("the memory is not restored from %d further bytes: %v", len(rest), err)
 	}
 }
 

@@ -102,9 +102,15 @@ func (r Ring) SealRecord(record []byte, secrets []string, task string) []byte {
 	return r.Seal(append(append(plain, 0), record...), task)
 }
 
-// OpenRecord undoes SealRecord.
-func (r Ring) OpenRecord(sealed []byte, task string) (record []byte, secrets []string, err error) {
+// SealBase encrypts the beginning that several records of a task share.
+func (r Ring) SealBase(base []byte, task string) []byte { return r.Seal(base, "base of "+task) }
+
+// OpenRecord undoes SealBase and SealRecord, and joins the two parts. base is nil if there is none.
+func (r Ring) OpenRecord(base, sealed []byte, task string) (record []byte, secrets []string, err error) {
 	rest, err := r.Open(sealed, task)
+	if err == nil && base != nil {
+		record, err = r.Open(base, "base of "+task)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -115,7 +121,7 @@ func (r Ring) OpenRecord(sealed []byte, task string) (record []byte, secrets []s
 		}
 		rest = rest[used:]
 		if n == 0 {
-			return rest, secrets, nil
+			return append(record, rest...), secrets, nil
 		}
 		secrets = append(secrets, string(rest[:n]))
 		rest = rest[n:]

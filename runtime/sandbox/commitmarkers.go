@@ -1,6 +1,9 @@
 package sandbox
 
 import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/record"
+	"github.com/windrow-dev/windrow/runtime/recordkey"
 	"github.com/windrow-dev/windrow/runtime/session"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -58,10 +62,31 @@ type commitMarkers struct {
 	from, to int
 	checksum int64            // of the instance at the last marker of an earlier attempt
 	held     *session.Session // has bytes of the last SEND
+	outage   session.Outage   // that has ended the attempt
 }
 
-// stop ends an attempt that cannot be sure what its function has committed. The next one reads the markers.
-func (m *commitMarkers) stop(cause error) { m.r.continuation.retry("exactly_once", cause) }
+// errStopped ends the guest of an attempt that has failed.
+var errStopped = errors.New("the attempt cannot continue")
+
+// stop ends the attempt with an error that the guest cannot catch. After an outage, the next attempt reads the markers.
+func (m *commitMarkers) stop(cause error) {
+	m.r.continuation.log.Reset(false)
+	if outage, ok := errors.AsType[session.Outage](cause); ok {
+		m.outage = outage
+	} else {
+		m.r.host.failed, _ = json.Marshal(map[string]any{"type": "exactly_once", "retry": false, "message": fmt.Sprintf("%.1000s", cause)})
+	}
+	panic(errStopped)
+}
+
+// stopAtOutage ends the attempt if it has lost an exactly_once database.
+func (m *commitMarkers) stopAtOutage() {
+	for _, s := range m.r.streams.sessions { // order: any outage will do
+		if outage := s.Outage(); outage != "" {
+			m.stop(outage)
+		}
+	}
+}
 
 // begin adds the markers of earlier attempts to the log, and restores the state outside of the guest.
 func (m *commitMarkers) begin(from *record.Continuation) (err error) {
@@ -111,9 +136,29 @@ func (m *commitMarkers) release() {
 }
 
 // Announce implements session.Attempt.
-func (m *commitMarkers) Announce(place []byte) error {
-	more := record.Continuation{Origin: m.r.continuation.record.Origin, CommitMarkers: place}
-	return m.r.askQuietly(&frame.HostCall{Op: frame.OpExtendRecord, Data: more.Append(nil)})
+func (m *commitMarkers) Announce(place []byte, commits uint32) (series []byte, err error) {
+	more := record.Continuation{CommitMarkers: place}
+	if len(m.r.attempt.Record) == 0 {
+		more.Origin = m.r.continuation.record.Origin
+	}
+	extension := frame.RecordExtension{Commits: commits, Parts: more.Append(nil)}
+	return m.r.askQuietly(&frame.HostCall{Op: frame.OpExtendRecord, Data: extension.Append(nil)})
+}
+
+// MarkerKey implements session.Attempt. The key follows from the last wait and its answer. So a function that was
+// restored from a backup can read the markers that it wrote after the backup, unless its wait has ended differently.
+func (m *commitMarkers) MarkerKey() (key recordkey.Key) {
+	var input struct {
+		Resume json.RawMessage `json:"resume"`
+	}
+	seed := m.r.continuation.record.Seed
+	if seed == nil || json.Unmarshal(m.r.attempt.Input, &input) != nil {
+		_, _ = rand.Read(key[:]) // never fails
+		return key
+	}
+	mac := hmac.New(sha256.New, seed)
+	mac.Write(input.Resume)
+	return recordkey.Key(mac.Sum(nil))
 }
 
 // Progress implements session.Attempt.
@@ -136,6 +181,7 @@ func (m *commitMarkers) Progress() ([]byte, error) {
 	for n, s := range r.streams.sessions { // order: none
 		o.Sessions[n] = s.AtCommit()
 	}
+	m.stopAtOutage() // otherwise, later attempts would find that session lost
 	state, err := json.Marshal(o)
 	return c.log.Since(m.to, state), err
 }

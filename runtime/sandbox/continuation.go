@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -115,14 +114,14 @@ func (c *continuation) run(mod api.Module) error {
 // enter calls the guest at the beginning of the log.
 func (c *continuation) enter() error {
 	r := c.r
-	if c.record.Snapshot == nil {
+	if !c.record.HasSnapshot() {
 		if !r.script {
 			c.seed()
 		}
 		r.host.waiting = c.log.Bytes(record.Envelope, r.envelope())
 		return r.enter(c.mod, "windrow_run")
 	}
-	if err := c.state.restore(r, c.mod, c.record.Snapshot); err != nil {
+	if err := c.state.restore(r, c.mod, &c.record); err != nil {
 		return err
 	}
 	c.continueAfterWait(!r.script) // only a script's image is certainly the same
@@ -187,6 +186,7 @@ func (c *continuation) call(op int32, arg []byte) uint64 {
 	} else if c.markers.held != nil {
 		c.markers.release()
 	}
+	c.markers.stopAtOutage()
 	if r.attempt.Inspect && (a.Code == abi.CodeSoft || op == abi.OpRemaining && string(a.Data) == "0") {
 		r.host.toldSoft = true
 	}
@@ -227,23 +227,11 @@ func (c *continuation) request(arg []byte) error {
 		return errors.New("only the function of a reactor's task can wait, and not after FAIL")
 	}
 	for _, s := range c.r.streams.sessions { // order: any reason will do
-		if err := s.Save(); errors.Is(err, session.ErrLost) {
-			c.retry("connection_lost", errors.New("a connection to a database was lost before the function could wait"))
-		} else if err != nil {
+		if err := s.Save(); err != nil && !errors.Is(err, session.ErrLost) {
 			return err
 		}
 	}
 	return c.r.host.requests.waitFor(arg)
-}
-
-// errRetry ends the guest of an attempt that has failed.
-var errRetry = errors.New("the attempt cannot continue")
-
-// retry ends the attempt with an error that the guest cannot catch, and asks for another one.
-func (c *continuation) retry(errorType string, cause error) {
-	c.r.host.failed, _ = json.Marshal(map[string]any{"type": errorType, "retry": true, "message": fmt.Sprintf("%.1000s", cause)})
-	c.log.Reset(false)
-	panic(errRetry)
 }
 
 // waitInCall returns the result of a WAIT that has succeeded.
@@ -274,7 +262,7 @@ func (c *continuation) wait() (over bool) {
 		return true
 	}
 	r := c.r
-	c.ends, c.sum = true, c.state.read(r, c.mod, frame.MaxRecord)
+	c.ends, c.sum = true, c.state.capture(r, c.mod, c.record.Base)
 	c.logWait()
 	c.saves = c.state.complete && c.prefersSnapshot()
 	return false
@@ -282,7 +270,7 @@ func (c *continuation) wait() (over bool) {
 
 // prefersSnapshot reports whether the next attempt should start from a snapshot instead of replaying the log.
 func (c *continuation) prefersSnapshot() bool {
-	if c.record.Snapshot != nil || c.waits >= snapshotAfterWaits || !c.log.Complete() {
+	if c.record.HasSnapshot() || c.waits >= snapshotAfterWaits || c.log.Len() > maxRewritten || !c.log.Complete() {
 		return true
 	}
 	size := c.state.Size()
@@ -324,8 +312,8 @@ func (c *continuation) store(left bool) error {
 		frames, left = c.stack.saved()
 	}
 	if left && c.saves {
-		if snapshot := c.state.Finish(); snapshot != nil {
-			c.record.Snapshot, c.record.Frames = snapshot, frames
+		if c.state.store(&c.record) {
+			c.record.Frames = frames
 			c.log.Reset(true)
 			c.logWait()
 		}
@@ -342,7 +330,7 @@ var errCannotWait = fmt.Sprintf(`{"type":"invalid_wait","retry":false,"message":
 func (c *continuation) finish(res *frame.Result) {
 	waits := res.Exit == frame.ExitOK && c.ends
 	switch res.Exit {
-	case frame.ExitTimeout, frame.ExitCPU, frame.ExitDiverged, frame.ExitUnavailable:
+	case frame.ExitTimeout, frame.ExitCPU, frame.ExitDiverged, frame.ExitUnavailable, frame.ExitOutage:
 		return
 	default:
 	}
@@ -363,6 +351,7 @@ func (c *continuation) finish(res *frame.Result) {
 		c.record.Log, c.record.ExternalState, c.record.CommitMarkers = c.log.Compressed(), nil, nil
 		if waits {
 			c.record.ExternalState = externalStateAtWait(c.r)
+			c.record.Seed = []byte(rand.Text())
 		}
 		if b := c.record.Append(nil); len(b) <= frame.MaxRecord {
 			res.Record = b

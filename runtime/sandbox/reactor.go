@@ -259,13 +259,15 @@ func (r *runner) ask(op int32, arg []byte) uint64 {
 }
 
 // askQuietly makes a host call of which the guest learns nothing.
-func (r *runner) askQuietly(q *frame.HostCall) (err error) {
+func (r *runner) askQuietly(q *frame.HostCall) (answer []byte, err error) {
 	pending, answered := r.host.waiting, r.host.answered
 	if int64(r.askFor(q)) < 0 {
 		err = errors.New(string(r.host.waiting))
+	} else {
+		answer = bytes.Clone(r.host.waiting)
 	}
 	r.host.waiting, r.host.answered = pending, answered
-	return err
+	return answer, err
 }
 
 // askFor is like ask. If the call opens a stream, it also receives the descriptor.

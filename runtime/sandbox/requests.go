@@ -79,16 +79,18 @@ func (a *sideRequests) pause(arg []byte) error {
 // waitFor adds the deferral of a function that continues where it is.
 func (a *sideRequests) waitFor(arg []byte) error {
 	var asked struct {
-		Runs      []queue.ID      `json:"runs"`
-		Any       bool            `json:"any"`
-		Signals   []string        `json:"signals"`
-		After     json.RawMessage `json:"after"`
-		Cancelled bool            `json:"cancelled"`
+		Runs        []queue.ID      `json:"runs"`
+		Any         bool            `json:"any"`
+		Signals     []string        `json:"signals"`
+		After       json.RawMessage `json:"after"`
+		Cancelled   bool            `json:"cancelled"`
+		Restartable bool            `json:"restartable"`
 	}
 	if err := decodeStrictly(arg, &asked); err != nil {
 		return fmt.Errorf(`WAIT accepts {"runs": [RUN ID, …], "any": BOOL, "signals": [NAME, …], "after": DURATION, "cancelled": BOOL}: %w`, err)
 	}
-	return a.addDeferral(&frame.Deferral{Any: asked.Any, Signals: asked.Signals, Cancelled: asked.Cancelled}, asked.Runs, asked.After, true)
+	w := &frame.Deferral{Any: asked.Any, Signals: asked.Signals, Cancelled: asked.Cancelled, Restartable: asked.Restartable}
+	return a.addDeferral(w, asked.Runs, asked.After, true)
 }
 
 func decodeStrictly(arg []byte, to any) error {

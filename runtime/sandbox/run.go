@@ -199,7 +199,7 @@ func (r *runner) make(res *frame.Result) {
 	}
 	if err == nil {
 		r.stop.use(mod)
-		if err = r.call(mod); errors.Is(err, errWaits) || errors.Is(err, errRetry) {
+		if err = r.call(mod); errors.Is(err, errWaits) || errors.Is(err, errStopped) {
 			err = nil
 		}
 		if m := mod.Memory(); m != nil { // also if the instance has already ended
@@ -309,7 +309,7 @@ func (r *runner) call(mod api.Module) (err error) {
 	defer func() { // outside of the guest, wazero does not recover what ends an attempt
 		if p := recover(); p != nil {
 			err, _ = p.(error)
-			if !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && !errors.Is(err, errRetry) && divergence(err) == "" {
+			if !errors.Is(err, errDeadline) && !errors.Is(err, errCPU) && !errors.Is(err, errStopped) && divergence(err) == "" {
 				panic(p)
 			}
 		}
@@ -413,6 +413,8 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	var returned errReturned
 	var missing errMissing
 	switch {
+	case r.continuation.markers.outage != "":
+		res.Exit, res.Message = frame.ExitOutage, []byte(r.continuation.markers.outage)
 	case err == nil, errors.As(err, &exit) && exit.ExitCode() == 0:
 		res.Exit = frame.ExitOK
 	case divergence(err) != "":

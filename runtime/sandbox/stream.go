@@ -268,7 +268,8 @@ func (c *streamConn) Close() { c.r.streams.close(c.n) }
 // Open implements session.Conn.
 func (c *streamConn) Open(request []byte) error {
 	c.Close()
-	return c.r.askQuietly(&frame.HostCall{Op: abi.OpConnect, Stream: c.n, Data: request})
+	_, err := c.r.askQuietly(&frame.HostCall{Op: abi.OpConnect, Stream: c.n, Data: request})
+	return err
 }
 
 // Transfer implements session.Conn.

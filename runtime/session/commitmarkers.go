@@ -2,13 +2,11 @@ package session
 
 import (
 	"bytes"
-	"crypto/rand"
-	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	mathrand "math/rand/v2"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,8 +17,11 @@ import (
 
 // Attempt is what CommitMarkers needs of the running attempt.
 type Attempt interface {
-	// Announce stores where the markers are in the task's record. It fails unless the cluster has this attempt as the current one.
-	Announce(place []byte) error
+	// Announce stores in the task's record where the markers are, and how many commits there have been since the last wait.
+	// It returns the id of their series. It fails unless the cluster has this attempt as the current one.
+	Announce(place []byte, commits uint32) (series []byte, err error)
+	// MarkerKey returns the key for a new series. Attempts get the same key only if one can continue from the other's markers.
+	MarkerKey() recordkey.Key
 	// Progress returns what a later attempt needs to get from the last marker to this moment. Committed makes it the last marker.
 	Progress() ([]byte, error)
 	Committed()
@@ -30,14 +31,18 @@ type Attempt interface {
 
 // CommitMarkers adds a row to each transaction of a function that writes. A later attempt continues after the last row.
 type CommitMarkers struct {
-	Attempt Attempt
-	place   *place // nil before the first marker since the last wait
-	last    int    // number of the last row
+	Attempt   Attempt
+	place     *place // nil before the first marker since the last wait
+	last      int    // number of the last row
+	series    []byte // the id in all rows since the last wait
+	commits   uint32 // number of those rows that are markers, and not fences
+	announced bool   // the cluster knows that this attempt commits
 }
 
 // place says where the markers since a wait are.
 type place struct {
-	ID         []byte        `json:"id"` // starts with the time, so that old rows are first in the table's index
+	Began      time.Time     `json:"began"`
+	Commits    uint32        `json:"commits"` // as last announced
 	Key        recordkey.Key `json:"key"`
 	Connection string        `json:"connection"`
 	Table      string        `json:"table"`
@@ -51,11 +56,14 @@ const (
 	trustedFor = keptFor - 24*time.Hour
 )
 
-func idAt(t time.Time) []byte { return binary.BigEndian.AppendUint64(nil, uint64(t.UnixMilli())) }
-
 func literal(b []byte) string { return fmt.Sprintf("decode('%x', 'hex')", b) }
 
-var errOvertaken = errors.New("another attempt at this task has written to the database")
+// errOvertaken ends an attempt that finds rows which it does not know. If it is still the current attempt, as after a restore
+// from a backup, the next one reads them.
+const errOvertaken = Outage("another attempt at this task has written to the database")
+
+var errRestored = errors.New("the database has commits of this task that the cluster does not know, as after a restore from a backup. " +
+	"They were not repeated, and the function cannot continue after them: check what it has committed, and finish its work by hand")
 
 // Recover prevents further commits of earlier attempts, and returns the progress in their markers.
 func (m *CommitMarkers) Recover(announced []byte, c Conn) (progress [][]byte, err error) {
@@ -63,45 +71,67 @@ func (m *CommitMarkers) Recover(announced []byte, c Conn) (progress [][]byte, er
 	if err := json.Unmarshal(announced, m.place); err != nil {
 		return nil, err
 	}
-	if bytes.Compare(m.place.ID, idAt(time.Now().Add(-trustedFor))) < 0 {
+	if time.Since(m.place.Began) > trustedFor {
 		return nil, errors.New("the commit markers of this task have expired after 7 days: check what it has committed before you run it again")
 	}
-	if err := m.announce(); err != nil { // an old attempt that starts late must not stop the current one
+	if err := m.announce(m.place.Commits); err != nil { // an old attempt that starts late must not stop the current one
 		return nil, err
 	}
 	defer c.Close()
-	rows, err := m.fence(&Session{Conn: c, Request: m.place.Request, Postgres: &postgres{Startup: m.place.Startup}})
+	s := &Session{Conn: c, Request: m.place.Request, Postgres: &postgres{Startup: m.place.Startup}}
+	rows, err := m.fence(s)
 	if err != nil {
+		return nil, err
+	}
+	if err := m.checkLastSeries(s); err != nil {
 		return nil, err
 	}
 	for _, row := range rows {
 		m.last++
-		if len(row) > 0 {
-			plain, err := m.place.Key.Open(row, strconv.Itoa(m.last))
-			if err != nil {
-				return nil, fmt.Errorf("marker %d in %s: %w", m.last, m.place.Table, err)
-			}
-			progress = append(progress, plain)
+		if len(row) == 0 {
+			continue
 		}
+		plain, err := m.place.Key.Open(row, strconv.Itoa(m.last))
+		if err != nil {
+			return nil, errRestored
+		}
+		progress = append(progress, plain)
+		m.commits++
 	}
-	return progress, m.announce()
+	return progress, m.announce(m.commits)
 }
 
-func (m *CommitMarkers) announce() error {
-	b, _ := json.Marshal(m.place) // it has only bytes and texts
-	err := m.Attempt.Announce(b)
+// checkLastSeries returns errRestored if the task has committed after a wait that it has yet to reach.
+func (m *CommitMarkers) checkLastSeries(s *Session) error {
+	rows, err := s.Postgres.query(s, fmt.Sprintf(
+		"SELECT 1 FROM %s WHERE id > %s AND id <= substr(%[2]s, 1, 16) || decode('ffffffff', 'hex') AND data <> '' LIMIT 1",
+		m.place.Table, literal(m.series)))
+	switch {
+	case err != nil:
+		return Outage(err.Error())
+	case len(rows) > 0:
+		return errRestored
+	}
+	return nil
+}
+
+func (m *CommitMarkers) announce(commits uint32) (err error) {
+	m.place.Commits = commits
+	b, _ := json.Marshal(m.place) // it has no value that can fail
+	m.series, err = m.Attempt.Announce(b, commits)
 	for pause := 100 * time.Millisecond; err != nil && pause < 10*time.Second; pause *= 2 { // an election takes some seconds
 		m.Attempt.Pause(pause, err)
-		err = m.Attempt.Announce(b)
+		m.series, err = m.Attempt.Announce(b, commits)
 	}
 	return err
 }
 
 // fence adds an empty row on a new stream, and returns all rows after the last known one. That waits for a commit that is under
-// way, and takes the number that the next commit of an earlier attempt needs. It tries until the database answers.
+// way, and takes the number that the next commit of an earlier attempt needs. After a few quick tries it returns
+// an Outage, so that the task waits without a worker slot.
 func (m *CommitMarkers) fence(s *Session) ([][]byte, error) {
-	pg, table, id := s.Postgres, m.place.Table, literal(m.place.ID)
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 5*time.Second) {
+	pg, table, id := s.Postgres, m.place.Table, literal(m.series)
+	for pause := 50 * time.Millisecond; ; pause *= 2 {
 		var rows [][]byte
 		err := pg.login(s)
 		for err == nil && len(rows) == 0 {
@@ -117,6 +147,9 @@ func (m *CommitMarkers) fence(s *Session) ([][]byte, error) {
 		if err == nil {
 			return rows, nil
 		}
+		if pause > 200*time.Millisecond {
+			return nil, Outage(err.Error())
+		}
 		m.Attempt.Pause(pause, err)
 	}
 }
@@ -127,7 +160,7 @@ func (m *CommitMarkers) read(s *Session, to int) (all [][]byte, err error) {
 	for from := m.last + 1; from <= to && err == nil; from += page {
 		var rows [][]byte
 		rows, err = s.Postgres.query(s, fmt.Sprintf("SELECT encode(data, 'hex') FROM %s WHERE id = %s AND number BETWEEN %d AND %d ORDER BY number",
-			m.place.Table, literal(m.place.ID), from, min(from+page-1, to)))
+			m.place.Table, literal(m.series), from, min(from+page-1, to)))
 		for _, row := range rows {
 			row, _ = hex.AppendDecode(nil, row) // the key finds any damage
 			all = append(all, row)
@@ -318,7 +351,7 @@ func (m *CommitMarkers) commit(s *Session, request, answer []byte) error {
 	pg := s.Postgres
 	marker, err := m.insert(s, answer)
 	if err != nil {
-		return pg.report(s, err, true)
+		return m.commitFailed(s, err)
 	}
 	if request == nil {
 		_, err = pg.query(s, "COMMIT")
@@ -333,17 +366,30 @@ func (m *CommitMarkers) commit(s *Session, request, answer []byte) error {
 	case marker != nil && errors.Is(err, ErrLost):
 		return m.resolve(s, marker, answer)
 	case err != nil:
-		return pg.report(s, err, true)
+		return m.commitFailed(s, err)
 	case marker != nil:
 		m.last++
+		m.commits++
 		m.Attempt.Committed()
 	}
 	s.Unread = append(s.Unread, answer...)
-	if marker != nil && mathrand.N(100) == 0 {
-		_, _ = pg.query(s, fmt.Sprintf("DELETE FROM %s WHERE ctid = ANY(ARRAY(SELECT ctid FROM %[1]s WHERE id < %s LIMIT 1000 FOR UPDATE SKIP LOCKED))",
-			m.place.Table, literal(idAt(time.Now().Add(-keptFor))))) // a later commit tries again
+	if marker != nil && rand.N(100) == 0 {
+		_, _ = pg.query(s, fmt.Sprintf("DELETE FROM %s WHERE ctid = ANY(ARRAY(SELECT ctid FROM %[1]s WHERE created < now() - interval '%d hours' "+
+			"LIMIT 1000 FOR UPDATE SKIP LOCKED))", m.place.Table, keptFor/time.Hour)) // a later commit tries again
 	}
 	return nil
+}
+
+// commitFailed handles an error of a commit. If the server has rejected the only one, such as for a serialization failure,
+// the cluster learns that nothing has lasted, so that the retry policy applies.
+func (m *CommitMarkers) commitFailed(s *Session, cause error) error {
+	if _, rejected := errors.AsType[serverError](cause); rejected && m.announced && m.commits == 0 {
+		m.announced = false
+		if err := m.announce(0); err != nil {
+			return err
+		}
+	}
+	return s.Postgres.report(s, cause, true)
 }
 
 // insert adds a marker to a transaction that has written something, and returns it.
@@ -368,21 +414,23 @@ func (m *CommitMarkers) insert(s *Session, answer []byte) (marker []byte, err er
 		return nil, pg.raise(s, err.Error())
 	}
 	if m.place == nil {
-		m.place = &place{ID: append(idAt(time.Now()), rand.Text()...), Connection: connection, Table: table, Request: s.Request, Startup: pg.Startup}
-		_, _ = rand.Read(m.place.Key[:]) // never fails
-		if err := m.announce(); err != nil {
+		m.place = &place{Began: time.Now(), Key: m.Attempt.MarkerKey(), Connection: connection, Table: table, Request: s.Request, Startup: pg.Startup}
+	}
+	if !m.announced {
+		if err := m.announce(m.commits + 1); err != nil {
 			return nil, err
 		}
+		m.announced = true
 	}
 	marker = m.place.Key.Seal(progress, strconv.Itoa(m.last+1))
-	_, err = pg.query(s, fmt.Sprintf("INSERT INTO %s VALUES (%s, %d, %s)", m.place.Table, literal(m.place.ID), m.last+1, literal(marker)))
+	_, err = pg.query(s, fmt.Sprintf("INSERT INTO %s VALUES (%s, %d, %s)", m.place.Table, literal(m.series), m.last+1, literal(marker)))
 	if e, ok := errors.AsType[serverError](err); ok && e.field('C') == "23505" { // unique_violation
 		return nil, errOvertaken
 	}
 	return marker, err
 }
 
-// resolve finds out whether a commit has succeeded whose answer is lost. So the driver sees an error only if it has not.
+// resolve finds out whether a commit has succeeded whose answer is lost. If it has, the attempt continues.
 func (m *CommitMarkers) resolve(s *Session, marker, answer []byte) error {
 	rows, err := m.fence(s)
 	if err != nil {
@@ -391,13 +439,14 @@ func (m *CommitMarkers) resolve(s *Session, marker, answer []byte) error {
 	if slices.ContainsFunc(rows, func(row []byte) bool { return len(row) > 0 && !bytes.Equal(row, marker) }) {
 		return errOvertaken
 	}
-	if err := m.announce(); err != nil { // the empty rows can be those of a later attempt
+	if err := m.announce(m.place.Commits); err != nil { // the empty rows can be those of a later attempt
 		return err
 	}
 	m.last += len(rows)
 	if len(rows[0]) == 0 {
-		return ErrLost
+		return Outage("the connection was lost before a commit")
 	}
+	m.commits++
 	m.Attempt.Committed()
 	s.Unread = append(s.Unread, answer...)
 	if s.Lost || s.Postgres.restore(s) != nil {

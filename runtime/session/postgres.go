@@ -24,6 +24,8 @@ type postgres struct {
 	Prepared map[string][]byte `json:"prepared,omitempty"`
 	// Settings has the names of the user's own settings.
 	Settings []string `json:"settings,omitempty"`
+	// ExactlyOnce reports that a login has shown the option exactly_once.
+	ExactlyOnce bool `json:"exactly_once,omitempty"`
 
 	traffic
 	// changed reports that Setup can be out of date, and local that the transaction has its own settings.
@@ -43,6 +45,8 @@ type traffic struct {
 	oldStrings  bool   // a backslash counts in all quoted texts
 	held        []byte // see CommitMarkers.Hold
 	scanned     int    // bytes of held that do not end a request
+	ended       bool   // the reason for the end of the stream is known
+	outage      Outage
 }
 
 const (
@@ -113,6 +117,8 @@ func (pg *postgres) follow(m []byte) (list []statement) {
 		pg.unanswered++
 	case 'S':
 		pg.unanswered++
+	case 'X':
+		pg.ended = true
 	case 'P':
 		if pg.Prepared == nil {
 			pg.Prepared = map[string][]byte{}
@@ -183,7 +189,7 @@ func (pg *postgres) statements(sql string) []statement {
 func (pg *postgres) received(p []byte) {
 	for len(p) > 0 && pg.Startup != nil {
 		var m []byte
-		m, p = pg.in.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] == 'Z' || h[0] == 'S' })
+		m, p = pg.in.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] == 'Z' || h[0] == 'S' || h[0] == 'E' })
 		switch {
 		case len(m) > head && m[0] == 'Z':
 			pg.status = m[head]
@@ -191,9 +197,11 @@ func (pg *postgres) received(p []byte) {
 				pg.changed, pg.local, pg.called = pg.changed || pg.called, false, false
 			}
 			pg.unanswered = max(pg.unanswered-1, 0)
+		case len(m) > head && m[0] == 'E':
+			pg.receivedError(m)
 		case len(m) > head:
 			if name, value, _ := bytes.Cut(m[head:len(m)-1], []byte{0}); string(name) == abi.ExactlyOnceParameter {
-				pg.markerTable = string(value)
+				pg.markerTable, pg.ExactlyOnce = string(value), true
 			} else if string(name) == "standard_conforming_strings" {
 				pg.oldStrings = string(value) == "off"
 			}
@@ -205,12 +213,21 @@ func (pg *postgres) received(p []byte) {
 
 var errLarge = fmt.Errorf("%w: with exactly_once, a request or an answer outside of a transaction can have %d MiB", ErrLost, maxUnread>>20)
 
+// transfer calls c.Transfer, and follows what arrives.
+func (pg *postgres) transfer(c Conn, out []byte) (unsent, in []byte, err error) {
+	unsent, in, err = c.Transfer(out)
+	pg.received(in)
+	if err != nil {
+		pg.disconnected(err)
+	}
+	return unsent, in, err
+}
+
 // exchange sends bytes that it does not follow, and returns all that arrives until the server has answered everything.
 func (pg *postgres) exchange(c Conn, request []byte) (answer []byte, err error) {
 	for err == nil && (len(request) > 0 || pg.unanswered > 0 || len(pg.in.message) > 0) {
 		var p []byte
-		request, p, err = c.Transfer(request)
-		pg.received(p)
+		request, p, err = pg.transfer(c, request)
 		answer = append(answer, p...)
 		if len(answer) > maxUnread {
 			return nil, errLarge
@@ -223,8 +240,7 @@ func (pg *postgres) exchange(c Conn, request []byte) (answer []byte, err error) 
 func (pg *postgres) pass(s *Session, request []byte) (err error) {
 	for err == nil && len(request) > 0 {
 		var p []byte
-		request, p, err = s.Conn.Transfer(request)
-		pg.received(p)
+		request, p, err = pg.transfer(s.Conn, request)
 		s.Unread = append(s.Unread, p...)
 		if len(s.Unread) > maxUnread {
 			return errLarge

@@ -30,9 +30,10 @@ type Session struct {
 	Postgres *postgres `json:"postgres,omitempty"`
 	MySQL    *mysql    `json:"mysql,omitempty"`
 
-	Conn    Conn `json:"-"`
-	begun   bool // the first bytes have shown the protocol
-	awaited bool // the guest has sent bytes, and received none since
+	Conn    Conn   `json:"-"`
+	begun   bool   // the first bytes have shown the protocol
+	awaited bool   // the guest has sent bytes, and received none since
+	outage  Outage // kept when the protocol's state is forgotten
 }
 
 // ErrLost reports that the guest must see a lost connection.
@@ -73,6 +74,9 @@ func (s *Session) Received(p []byte) {
 	}
 	s.begun, s.awaited = true, false
 	if len(p) == 0 {
+		if s.Postgres != nil {
+			s.Postgres.disconnected(ErrLost)
+		}
 		s.forget()
 	} else if s.Postgres != nil {
 		s.Postgres.received(p)
@@ -84,7 +88,10 @@ func isHTTPRequest(p []byte) bool {
 	return slices.Contains([]string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"}, string(method))
 }
 
-func (s *Session) forget() { s.Lost, s.Postgres, s.MySQL = true, nil, nil }
+func (s *Session) forget() {
+	s.outage = s.Outage()
+	s.Lost, s.Postgres, s.MySQL = true, nil, nil
+}
 
 // lose closes the stream for good.
 func (s *Session) lose() {
@@ -92,8 +99,8 @@ func (s *Session) lose() {
 	s.Conn.Close()
 }
 
-// Save prepares the session for a wait. Its error says why the function cannot wait now. After ErrLost, the attempt must
-// not be stored: each retry would continue with the lost connection.
+// Save prepares the session for a wait. Its error says why the function cannot wait now. After ErrLost it can,
+// and the guest finds the connection closed afterwards.
 func (s *Session) Save() (err error) {
 	switch {
 	case !s.Conn.IsOpen():

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/recordkey"
 )
 
 func TestStatements(t *testing.T) {
@@ -71,10 +73,11 @@ func (p *peer) Transfer([]byte) (unsent, in []byte, err error) {
 // replaced is an attempt that the cluster has given up.
 type replaced struct{}
 
-func (replaced) Announce([]byte) error      { return errOvertaken }
-func (replaced) Progress() ([]byte, error)  { return nil, nil }
-func (replaced) Committed()                 {}
-func (replaced) Pause(time.Duration, error) {}
+func (replaced) Announce([]byte, uint32) ([]byte, error) { return nil, errOvertaken }
+func (replaced) MarkerKey() recordkey.Key                { return recordkey.Key{} }
+func (replaced) Progress() ([]byte, error)               { return nil, nil }
+func (replaced) Committed()                              {}
+func (replaced) Pause(time.Duration, error)              {}
 
 // FuzzSession checks that no bytes of a guest or a server cause a panic. TestSessions in runtime/host has real ones.
 func FuzzSession(f *testing.F) {

@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -31,6 +32,9 @@ type HostCallHandler interface {
 	// answer or error message.
 	HandleHostCall(ctx context.Context, q *HostCall) (code int64, data []byte)
 }
+
+// CodeRelayLost is the code of a host call whose server was lost, and that is not safe to repeat. No guest receives it.
+const CodeRelayLost int64 = -2000
 
 // Limits for the host calls of an attempt: a burst, then one per interval. Further calls
 // wait.
@@ -71,11 +75,26 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 			case OpRecordKey, OpSaveRecord:
 				reply(abi.CodeUnknown, nil)
 			case frame.OpExtendRecord:
-				reply(w.records.extend(ctx, j, a.Record, data))
+				reply(w.records.extend(ctx, j, a.Record, frame.DecodeRecordExtension(data)))
 			default:
-				reply(w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
+				code, answer := w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace})
+				if code == CodeRelayLost {
+					w.abandon(j)
+					return
+				}
+				reply(code, answer)
 			}
 		})
+	}
+}
+
+// abandon kills an attempt after the loss of a server that relayed one of its requests or streams. That failure is not
+// the task's, so its error handlers must not run. The cluster delivers the task again.
+func (w *Worker) abandon(j *job) {
+	w.mu.Lock()
+	defer w.mu.Unlock() // while the lock is held, no later attempt of the task can reach the host
+	if j.phase == handed {
+		w.cfg.Host.Kill(j.id, queue.ErrWorkerLost)
 	}
 }
 
@@ -133,13 +152,13 @@ func (w *Worker) acceptStreams(j *job, a *host.Attempt, rate *callRate) {
 		attempt, wait := j.streams, rate.next(time.Now(), questionEvery)
 		w.slow.Go(func() {
 			pause(attempt, wait)
-			w.stream(attempt, r, &HostCall{ID: j.id, Fence: j.fence, Op: abi.OpConnect, Data: r.Data(), Namespace: a.Module.Namespace})
+			w.stream(attempt, j, r, &HostCall{ID: j.id, Fence: j.fence, Op: abi.OpConnect, Data: r.Data(), Namespace: a.Module.Namespace})
 		})
 	}
 }
 
 // stream opens a stream and serves it until it ends.
-func (w *Worker) stream(attempt context.Context, r host.StreamRequest, q *HostCall) {
+func (w *Worker) stream(attempt context.Context, j *job, r host.StreamRequest, q *HostCall) {
 	session, err := w.cfg.Streams.OpenStream(attempt, q)
 	if err != nil {
 		e := connect.Explain(err)
@@ -155,7 +174,7 @@ func (w *Worker) stream(attempt context.Context, r host.StreamRequest, q *HostCa
 		flags = abi.StreamSecure
 	}
 	guest := r.Accept(flags)
-	defer guest.Close() // has no effect after Serve
+	defer guest.Close()
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
 	stop := context.AfterFunc(attempt, func() {
@@ -163,7 +182,11 @@ func (w *Worker) stream(attempt context.Context, r host.StreamRequest, q *HostCa
 		cancel()
 	})
 	defer stop()
-	if err := session.Serve(ctx, guest); err != nil && attempt.Err() == nil {
+	err = session.Serve(ctx, guest)
+	if errors.Is(err, connect.ErrRelayLost) {
+		w.abandon(j)
+		<-attempt.Done() // the guest must not see the end of the stream
+	} else if err != nil && attempt.Err() == nil {
 		w.log.Debug("a task's stream ended with an error", "task", q.ID, "err", err)
 	}
 }

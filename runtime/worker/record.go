@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 // Host calls of the worker itself. No sandbox can make them.
 const (
 	OpRecordKey  int32 = 2000 + iota // returns the recordkey.Ring of the task's namespace
-	OpSaveRecord                     // an encoded queue.OpaqueRecord: replaces that of the task
+	OpSaveRecord                     // an encoded queue.OpaqueRecord: replaces that of the task, and returns the reply to frame.OpExtendRecord
 )
 
 const (
@@ -42,6 +43,13 @@ type recordStore struct {
 	slow *sync.WaitGroup // of the worker
 	code host.CodeStore  // only loads. Each session stores its own, because the next one can belong to a restored cluster
 	mu   sync.Mutex      // protects the keys of sessions
+}
+
+// storedBase is the base snapshot of the record from which a job continues. The task references its blob until the
+// attempt has ended, so the next record can name it without storing it again.
+type storedBase struct {
+	plain  []byte
+	digest string
 }
 
 // knownKeys returns the keys of a job's namespace that its session has fetched last, or nil. They are
@@ -84,22 +92,28 @@ func (rs *recordStore) open(ctx context.Context, j *job, a *host.Attempt, encode
 	if err == nil && r.Blob != "" {
 		r.Data, err = rs.cfg.Blobs.Get(ctx, r.Blob)
 	}
+	var base []byte
+	if err == nil && r.Base != "" {
+		base, err = rs.cfg.Blobs.Get(ctx, r.Base)
+	}
 	if err != nil {
 		return passing("fetch the record of the function: %v", err)
 	}
 	keys := rs.knownKeys(j)
-	record, secrets, err := keys.OpenRecord(r.Data, j.id.String())
+	record, secrets, err := keys.OpenRecord(base, r.Data, j.id.String())
 	if err != nil { // a newer generation may have encrypted it
 		keys, err = rs.fetchKeys(ctx, j)
 		if err != nil {
 			return passing("%v", err)
 		}
-		record, secrets, err = keys.OpenRecord(r.Data, j.id.String())
+		record, secrets, err = keys.OpenRecord(base, r.Data, j.id.String())
 	}
 	if err != nil {
 		return &fault{err: &queue.Error{Type: queue.ErrInputDamaged, Message: "cannot read the record of the function: " + err.Error()}}
 	}
 	a.Record = record
+	j.recordBase.digest = r.Base
+	j.recordBase.plain, _ = frame.SplitRecord(record)
 	if a.Module, err = rs.code.Load(ctx, rs.cfg.Blobs, keys, a.Module, r.Code); err != nil {
 		return passing("fetch the code of the function: %v", err)
 	}
@@ -114,7 +128,15 @@ func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.O
 	if err != nil {
 		return nil, err
 	}
-	r := &queue.OpaqueRecord{Data: keys.SealRecord(plain, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
+	base, rest := frame.SplitRecord(plain)
+	r := &queue.OpaqueRecord{Data: keys.SealRecord(rest, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
+	if bytes.Equal(base, j.recordBase.plain) {
+		r.Base = j.recordBase.digest
+	} else if base != nil {
+		if r.Base, err = put(ctx, rs.cfg.Blobs, keys.SealBase(base, j.id.String())); err != nil {
+			return nil, err
+		}
+	}
 	if code := j.code.Load(); r.Code == nil && code != nil {
 		if r.Code, err = j.session.code.Save(ctx, rs.cfg.Blobs, keys, code); err != nil {
 			return nil, fmt.Errorf("store the code: %w", err)
@@ -157,8 +179,11 @@ func (rs *recordStore) store(ctx, life context.Context, j *job) bool {
 	case !o.OK:
 		o.Record = rs.sealFailed(life, j, o.Record.Data)
 	default:
-		if o.Record, err = rs.sealWithRetries(ctx, j, o.Record.Data); err != nil {
+		o.Record, err = rs.sealWithRetries(ctx, j, o.Record.Data)
+		if errors.Is(err, errNoKey) { // no other worker would get one either
 			o.Fail(unavailable("the function cannot wait: %v", err))
+		} else if err != nil {
+			o.Fail(recordLost(err.Error()))
 		}
 	}
 	return err == nil || ctx.Err() == nil
@@ -186,14 +211,15 @@ func (rs *recordStore) sealFailed(life context.Context, j *job, plain []byte) *q
 }
 
 // extend performs frame.OpExtendRecord.
-func (rs *recordStore) extend(ctx context.Context, j *job, record, more []byte) (code int64, data []byte) {
-	if len(record)+len(more) > frame.MaxRecord {
+func (rs *recordStore) extend(ctx context.Context, j *job, record []byte, more frame.RecordExtension) (code int64, data []byte) {
+	if len(record)+len(more.Parts) > frame.MaxRecord {
 		return abi.CodeSize, []byte("the record of the function is too large")
 	}
-	r, err := rs.sealWithRetries(ctx, j, slices.Concat(record, more))
+	r, err := rs.sealWithRetries(ctx, j, slices.Concat(record, more.Parts))
 	if err != nil {
 		return abi.CodeRefused, []byte(err.Error())
 	}
+	r.Commits = more.Commits
 	return rs.cfg.HostCalls.HandleHostCall(ctx, &HostCall{ID: j.id, Fence: j.fence, Op: OpSaveRecord, Data: r.Append(nil), Namespace: j.namespace})
 }
 
@@ -209,6 +235,11 @@ func (j *job) dropOldRecord() {
 	}
 	o.Record = nil
 	if o.OK {
-		o.Fail(unavailable("the function cannot wait: the cluster has not accepted its record for %.0f minutes", RecordWithin.Minutes()))
+		o.Fail(recordLost(fmt.Sprintf("the cluster has not accepted it for %.0f minutes", RecordWithin.Minutes())))
 	}
+}
+
+// recordLost returns the error of an attempt whose wait could not be stored. The function continues from its previous record.
+func recordLost(why string) *queue.Error {
+	return &queue.Error{Type: queue.ErrWorkerLost, Message: "cannot store the record of the waiting function: " + why}
 }

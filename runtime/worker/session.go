@@ -62,10 +62,11 @@ type job struct {
 	code       atomic.Pointer[host.Code] // on which a script without recordCode runs
 	storedAt   time.Time                 // when the worker began to store its outcome
 	recordCode []string                  // of the record from which it continues
-	files      *sharedFiles              // nil unless its run shares files
-	rest       time.Duration             // pause before the last repeated report
-	release    func()                    // releases the host's memory for the result
-	number     uint32                    // number of the attempt
+	recordBase storedBase
+	files      *sharedFiles  // nil unless its run shares files
+	rest       time.Duration // pause before the last repeated report
+	release    func()        // releases the host's memory for the result
+	number     uint32        // number of the attempt
 	// streams ends with the attempt. It is nil until the attempt opens a stream. Only the
 	// host's goroutine uses both.
 	streams    context.Context

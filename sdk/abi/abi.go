@@ -74,6 +74,7 @@ const (
 
 // ExactlyOnceParameter is a parameter that a connection to PostgreSQL reports at the login if it has the option exactly_once.
 // Its value is the name of the connection, a space, and the table for marks.
+// If the login fails, the field "routine" of the error has this name instead.
 const ExactlyOnceParameter = "windrow.exactly_once"
 
 // PollSend is added to a stream's number in POLL to wait until the stream accepts bytes.

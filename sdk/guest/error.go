@@ -53,8 +53,9 @@ func (e *Error) ErrorType() string { return e.Type }
 // decision is an error with the handler's decision about another attempt.
 type decision struct {
 	error
-	retry bool
-	after time.Duration
+	retry   bool
+	restart bool // see Failure.Restart
+	after   time.Duration
 }
 
 func (d *decision) Unwrap() error { return d.error }
@@ -70,12 +71,13 @@ func Fatal(err error) error {
 
 // Retry asks for another attempt after a delay, or after the delay of the retry
 // policy if after is 0. The policy limits the number of retries; without a
-// policy, the limit is three. Retry(nil) returns nil.
+// policy, the limit is three. The handler starts at its first line, even if it
+// has waited. Retry(nil) returns nil.
 func Retry(err error, after time.Duration) error {
 	if err == nil {
 		return nil
 	}
-	return &decision{error: err, retry: true, after: after}
+	return &decision{error: err, retry: true, restart: true, after: after}
 }
 
 // Skip ends the task as skipped, because there is nothing to do. In a workflow,
@@ -90,6 +92,7 @@ type Failure struct {
 	Retry   *bool  `json:"retry,omitempty"` // nil leaves the decision to the retry policy
 	After   string `json:"after,omitempty"` // duration until the next attempt
 	Trace   string `json:"trace,omitempty"`
+	Restart bool   `json:"restart,omitempty"` // allows a retry even after a wait or an exactly_once commit
 }
 
 // failure describes an error that a handler returned.
@@ -97,7 +100,7 @@ func failure(ctx context.Context, err error) *Failure {
 	f := &Failure{Type: TypeError, Message: err.Error()}
 	var d *decision
 	if errors.As(err, &d) {
-		f.Retry = &d.retry
+		f.Retry, f.Restart = &d.retry, d.restart
 		if d.after > 0 {
 			f.After = d.after.String()
 		}

@@ -93,7 +93,7 @@ func (s State) change(c stateCall) error {
 func (s State) Commit() error {
 	_, err := s.host.Call(OpCommit, nil)
 	if errors.Is(err, ErrConflict) {
-		return Retry(&Error{Type: "state_conflict", Err: err}, 0)
+		return &decision{error: &Error{Type: "state_conflict", Err: err}, retry: true}
 	}
 	return err
 }

@@ -24,7 +24,7 @@ def order():
     return price
 `;
 
-test('A waiting function shows its line, restarts, receives a signal and cleans up', async (t) => {
+test('A waiting function shows its line, receives a signal and cleans up', async (t) => {
   const node = await startNode();
   t.after(() => node.stop());
   const push = async (price) => {
@@ -51,12 +51,8 @@ test('A waiting function shows its line, restarts, receives a signal and cleans 
   await accessible(page, 'a waiting function');
   await shoot(page, 'waiting');
 
-  await shown.getByRole('button', { name: 'Restart' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Restart', exact: true }).click();
-  await waits(2);
-  await shown.getByText('Its code is version 2').waitFor();
   await page.getByRole('form', { name: 'Signal paid' }).getByRole('button', { name: 'Send' }).click();
-  assert.equal((await node.api('GET', `tasks/${id}?wait=20s`)).result, 4712);
+  assert.equal((await node.api('GET', `tasks/${id}?wait=20s`)).result, 4711);
 
   ({ id } = await node.api('POST', 'tasks', { task: 'shop.order' }));
   await waits(2);

@@ -31,7 +31,7 @@ func (g *Group) TaskCommand() *cobra.Command {
 		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
 	})
 	cmd.AddCommand(g.taskRun(), g.taskSubmit(), g.taskWait(), g.taskGet(), g.taskListCommand(), g.taskLogs(), g.taskDebug(), g.taskRetry(),
-		g.taskStack(), g.taskReplay(), g.taskDismiss(), g.taskSignal(), g.taskRestart(), g.taskRevoke(), g.taskDelete())
+		g.taskStack(), g.taskReplay(), g.taskDismiss(), g.taskSignal(), g.taskRevoke(), g.taskDelete())
 	return cmd
 }
 
@@ -356,23 +356,6 @@ func (g *Group) taskSignal() *cobra.Command {
 			}
 			return g.app.Say(s, "sent %s to task %s", args[1], s.ID)
 		},
-	}
-}
-
-func (g *Group) taskRestart() *cobra.Command {
-	return &cobra.Command{
-		Use:               "restart ID",
-		Short:             "Start a waiting task again, with the newest code",
-		Example:           "  windrow task restart order-4711",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			s, err := c.Tasks.Restart(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			return g.app.Say(s, "task %s starts at its first line", s.ID)
-		}),
 	}
 }
 

@@ -107,13 +107,16 @@ func (p *Protocol) connectOnce(ctx context.Context, to *connect.Target, first ne
 	return c, err
 }
 
+func isExactlyOnce(to *connect.Target) bool { return string(to.Extra["exactly_once"]) == "true" }
+
 // marksTable returns the table for the option exactly_once, and creates it if needed. Without the option, it returns "".
 // The sandbox writes the marks; see runtime/session.
 func marksTable(ctx context.Context, to *connect.Target, server *pgconn.PgConn) (string, error) {
-	if string(to.Extra["exactly_once"]) != "true" {
+	if !isExactlyOnce(to) {
 		return "", nil
 	}
-	const create = "CREATE TABLE windrow_marks (id bytea, number integer, data bytea NOT NULL, PRIMARY KEY (id, number))"
+	const create = "CREATE TABLE windrow_marks (id bytea, number integer, data bytea NOT NULL, " +
+		"created timestamptz NOT NULL DEFAULT clock_timestamp(), PRIMARY KEY (id, number)); CREATE INDEX ON windrow_marks (created)"
 	results, err := server.Exec(ctx, `DO $$BEGIN IF to_regclass('windrow_marks') IS NULL THEN `+create+`; END IF;
 		EXCEPTION WHEN duplicate_table OR duplicate_object OR unique_violation THEN NULL; END$$;
 		SELECT relnamespace::regnamespace || '.windrow_marks' FROM pg_class WHERE oid = 'windrow_marks'::regclass`).ReadAll()

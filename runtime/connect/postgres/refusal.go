@@ -10,6 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/pool"
+	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 // Codes of PostgreSQL for errors.
@@ -34,10 +35,14 @@ func errorFor(to *connect.Target, err error) *pgproto3.ErrorResponse {
 	} else if e, ok := errors.AsType[*pool.BusyError](err); ok {
 		code, text = codeBusy, e.Error()
 	}
-	return &pgproto3.ErrorResponse{
+	response := &pgproto3.ErrorResponse{
 		Severity: "FATAL", SeverityUnlocalized: "FATAL", Code: code,
 		Message: fmt.Sprintf("connection %s: %s", to.Name, text),
 	}
+	if isExactlyOnce(to) && connect.Explain(err).Kind != connect.Denied {
+		response.Routine = abi.ExactlyOnceParameter
+	}
+	return response
 }
 
 // loginError explains an error of a login. Its text contains no credentials.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/windrow-dev/windrow/runtime/connect"
 )
@@ -16,8 +17,15 @@ import (
 // frames after it.
 const maxPiece = 32 << 10
 
-// relay carries the bytes between a connection and a stream, until one of them or ctx
-// ends. It then closes both. Each side waits while the other one does not read.
+// Types of frames.
+const (
+	frameData byte = iota
+	frameClose
+	frameReset
+)
+
+// relay carries the bytes between a connection and a stream, until one of them or ctx ends. Each side waits while the other
+// one does not read. It then closes both, except that it leaves the connection open if it returns connect.ErrRelayLost.
 func relay(ctx context.Context, conn net.Conn, s Stream) error {
 	stop := context.AfterFunc(ctx, func() {
 		connect.Reset(conn)
@@ -25,52 +33,62 @@ func relay(ctx context.Context, conn net.Conn, s Stream) error {
 	})
 	defer stop()
 	var work sync.WaitGroup
-	var received error
-	work.Go(func() { received = receive(conn, s) })
-	err := send(s, conn)
+	var ended atomic.Bool // by this node
+	work.Go(func() {
+		last := send(s, conn)
+		ended.Store(true)
+		if ctx.Err() == nil { // a server that stops must look lost, and not as if the external system had hung up
+			_ = s.Send([]byte{last})
+		}
+		_ = s.Close()
+	})
+	defer work.Wait()
+
+	last, err := receive(conn, s)
+	lost := err != nil && !ended.Load() && ctx.Err() == nil
 	_ = s.Close()
-	work.Wait()
-	return errors.Join(err, received)
+	switch {
+	case lost:
+		_ = conn.SetReadDeadline(time.Unix(1, 0)) // ends send
+		return fmt.Errorf("%w: %w", connect.ErrRelayLost, err)
+	case last == frameClose:
+		_ = conn.Close()
+	default:
+		connect.Reset(conn)
+	}
+	return nil
 }
 
-// send sends the bytes of a connection to a stream.
-func send(s Stream, from net.Conn) error {
-	buf := make([]byte, maxPiece)
+// send sends the bytes of a connection to a stream, and returns how the connection has ended.
+func send(s Stream, from net.Conn) (last byte) {
+	frame := make([]byte, 1+maxPiece)
+	frame[0] = frameData
 	for {
-		n, err := from.Read(buf)
+		n, err := from.Read(frame[1:])
 		if n > 0 {
-			if serr := s.Send(buf[:n]); serr != nil {
-				return fmt.Errorf("%w: %w", ErrLost, serr)
-			}
+			_ = s.Send(frame[:1+n]) // only receive can tell whether the other node was lost or has ended the session
 		}
 		switch p, ok := from.(*pipe); {
 		case err == nil:
-		case ok && p.reset.Load():
-			return nil // the other node sees that the end is missing
-		case errors.Is(err, io.EOF):
-			return s.Send(nil)
-		case errors.Is(err, net.ErrClosed), errors.Is(err, io.ErrClosedPipe):
-			return nil // the other node has ended the session
+		case ok && p.reset.Load(), !errors.Is(err, io.EOF):
+			return frameReset
 		default:
-			return err
+			return frameClose
 		}
 	}
 }
 
-// receive writes the frames of a stream to a connection, and closes the connection.
-func receive(to net.Conn, s Stream) error {
+// receive writes the bytes of a stream to a connection, and returns how the other node has ended the session.
+func receive(to net.Conn, s Stream) (last byte, err error) {
 	for {
 		frame, err := s.Recv()
-		switch {
-		case err != nil:
-			connect.Reset(to)
-			return fmt.Errorf("%w: %w", ErrLost, err)
-		case len(frame) == 0:
-			return to.Close()
+		if err != nil || len(frame) == 0 {
+			return frameReset, err
 		}
-		if _, err := to.Write(frame); err != nil {
-			return nil //nolint:nilerr // it is closed, which ends send
+		if frame[0] != frameData {
+			return frame[0], nil
 		}
+		_, _ = to.Write(frame[1:]) // if it is closed, send still forwards its last bytes, and then closes the stream
 	}
 }
 

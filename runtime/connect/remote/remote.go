@@ -1,9 +1,9 @@
 // Package remote lets a node without credentials open sessions on a server. The bytes of
 // each session are carried by one stream between the two nodes.
 //
-// The first frame is the request, the second one the reply. After that, frames contain
-// the bytes of the session. An empty frame announces that the sender has closed the
-// session. If the stream ends without it, the session is lost.
+// The first frame is the request, the second one the reply. Each later frame starts with its type. It has
+// bytes of the session, or reports that the sender has closed or reset the session. If the stream ends
+// without that report, the other node was lost.
 package remote
 
 import (
@@ -29,10 +29,6 @@ type Stream interface {
 	Close() error
 }
 
-// ErrLost reports that the server was lost before it replied. Another one can open the
-// session.
-var ErrLost = errors.New("the server that connects the task was lost")
-
 // reply is the second frame of a stream.
 type reply struct {
 	Kind    connect.Kind `json:"kind,omitempty"` // of an error
@@ -42,7 +38,7 @@ type reply struct {
 }
 
 // Open opens a session on the server at the other end of a stream. It closes the stream
-// if it returns an error.
+// if it returns an error. After connect.ErrRelayLost, another server can open the session.
 func Open(ctx context.Context, s Stream, request []byte) (connect.Session, error) {
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 	r, err := ask(s, request)
@@ -61,11 +57,11 @@ func Open(ctx context.Context, s Stream, request []byte) (connect.Session, error
 
 func ask(s Stream, request []byte) (r reply, err error) {
 	if err := s.Send(request); err != nil {
-		return r, fmt.Errorf("%w: %w", ErrLost, err)
+		return r, fmt.Errorf("%w: %w", connect.ErrRelayLost, err)
 	}
 	frame, err := s.Recv()
 	if err != nil {
-		return r, fmt.Errorf("%w: %w", ErrLost, err)
+		return r, fmt.Errorf("%w: %w", connect.ErrRelayLost, err)
 	}
 	if err := json.Unmarshal(frame, &r); err != nil {
 		return r, fmt.Errorf("the server's reply: %w", err)
@@ -94,7 +90,7 @@ const (
 )
 
 // Serve opens a session for another node, and serves it until it ends. It closes the
-// stream. If open returns ErrLost, another server can open the session.
+// stream. If open returns connect.ErrRelayLost, another server can open the session.
 func Serve(ctx context.Context, s Stream, open func(ctx context.Context, request []byte) (connect.Session, error)) error {
 	defer func() { _ = s.Close() }()
 	if err := s.SetReadDeadline(time.Now().Add(requestWithin)); err != nil {
@@ -108,7 +104,7 @@ func Serve(ctx context.Context, s Stream, open func(ctx context.Context, request
 		return fmt.Errorf("read a request: %w", err)
 	}
 	session, err := open(ctx, request)
-	if errors.Is(err, ErrLost) {
+	if errors.Is(err, connect.ErrRelayLost) {
 		return err // without a reply, the other node tries another server
 	}
 	if err != nil {
@@ -125,6 +121,7 @@ func Serve(ctx context.Context, s Stream, open func(ctx context.Context, request
 	} else {
 		work.Go(func() {
 			_ = relay(ctx, far, s)
+			_ = far.Close()
 			time.AfterFunc(endWithin, cancel)
 		})
 	}

@@ -176,7 +176,7 @@ func TestOpen_returnsTheErrorOfTheServer(t *testing.T) {
 	}
 	near, far = newLink()
 	_ = far.Close()
-	if _, err := Open(t.Context(), near, nil); !errors.Is(err, ErrLost) {
+	if _, err := Open(t.Context(), near, nil); !errors.Is(err, connect.ErrRelayLost) {
 		t.Errorf("%+v", err)
 	}
 }

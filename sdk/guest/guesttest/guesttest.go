@@ -124,7 +124,7 @@ func (h *host) classify(code int32) {
 var reserved = map[string]bool{
 	"exit_code": true, "trap": true, "timeout": true, "soft_timeout": true, "cpu_timeout": true, "out_of_memory": true, "stack_overflow": true,
 	"output_too_large": true, "input_too_large": true, "input_damaged": true, "invalid_output": true, "expression_error": true, "sandbox_crashed": true,
-	"worker_lost": true, "expired": true, "revoked": true, "dependency": true, "module_unavailable": true,
+	"database_unavailable": true, "worker_lost": true, "expired": true, "revoked": true, "dependency": true, "module_unavailable": true,
 }
 
 // Output decodes the output of an attempt. It ends the test if the attempt

@@ -4,7 +4,6 @@
   import { client } from '../base/client.svelte.js';
   import { times } from '../base/times.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
-  import { restartTask } from './actions.js';
 
   // A deferred task: its signals, its code and its stack. The stack is read only
   // on request, because that needs a sandbox and is audited.
@@ -55,7 +54,6 @@
   </p>
   <p>
     <button class="small" disabled={busy} onclick={show}>Show line and variables</button>
-    <button class="small" onclick={() => restartTask(task, onchange)}>Restart</button>
   </p>
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if stack && stack.attempt !== task.attempt}<p class="soft">

@@ -133,22 +133,6 @@ export function revokeTasks(list, done) {
   });
 }
 
-/** restartTask lets a waiting task start at its first line, after a question. */
-export function restartTask(task, done) {
-  ask({
-    title: `Restart ${task.task}?`,
-    text: 'It starts at its first line with the newest code, and repeats what it has done so far. The children that it waits for are cancelled.',
-    command: `windrow task restart ${brief(task.id)}`,
-    action: 'Restart',
-    danger: true,
-    run: async () => {
-      await client.post(`tasks/${encodeURIComponent(task.id)}/restart`, {});
-      report(`Restarted ${task.task}`);
-      done?.();
-    },
-  });
-}
-
 function report(text, link) {
   toasts.show(text, { link });
   overview.refresh();

@@ -80,6 +80,7 @@ export function failure(error) {
   if (permanent.some((kind) => error instanceof kind)) report.retry = false;
   if (error instanceof Retry) {
     report.retry = true;
+    if (report.type !== "state_conflict") report.restart = true; // the SDK throws that one
     if (error.after !== undefined) report.after = error.after;
   }
   return report;

@@ -44,7 +44,8 @@ def describe(error: BaseException, task: Task[Any, Any] | None = None) -> dict[s
         failure["retry"] = False
     elif task is not None and (decision := task.retries(error)) is not None:
         failure["retry"] = decision
-    if _wait.function.restarts:
+    is_explicit = isinstance(error, Retry) and failure["type"] != "state_conflict"  # the SDK raises that one
+    if is_explicit or _wait.function.restarts:
         failure["restart"] = True
     return failure
 

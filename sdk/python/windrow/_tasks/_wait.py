@@ -48,7 +48,7 @@ class Function:
     is_cancelled = False
     deferral: Deferral | None = None
     restarts = False
-    """Whether a retry starts at the first line, instead of the last wait."""
+    """Whether the retry policy also applies after a wait or a commit, as in Airflow."""
 
 
 function = Function()
@@ -77,6 +77,8 @@ def wait(timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: 
         "signals": signals,
         "cancelled": function.is_cancelled,
     }
+    if function.restarts:
+        request["restartable"] = True
     if timeout is not None:
         request["after"] = _duration.text(max(_duration.seconds(timeout), 1e-6))
     with contextlib.ExitStack() as stack:

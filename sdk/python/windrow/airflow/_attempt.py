@@ -328,7 +328,7 @@ def _end(ti: Any, state: str) -> None:
 
 _UNSEEN = frozenset(
     "timeout cpu_timeout out_of_memory stack_overflow trap sandbox_crashed worker_lost expired marked module_unavailable input_too_large"
-    " input_damaged output_too_large invalid_output expression_error state_conflict".split()
+    " database_unavailable input_damaged output_too_large invalid_output expression_error state_conflict".split()
 )
 """The errors that no attempt can handle itself, because it was ended from outside, or before or after its code."""
 
