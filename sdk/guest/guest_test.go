@@ -267,13 +267,13 @@ func TestFailures(t *testing.T) {
 	cases := map[string]guest.Failure{
 		"plain":       {Type: "error", Message: "it broke"},
 		"fatal":       {Type: "fatal", Message: "it broke", Retry: &no},
-		"retry":       {Type: "error", Message: "it broke", Retry: &yes, After: "1m30s"},
-		"soon":        {Type: "error", Message: "it broke", Retry: &yes},
+		"retry":       {Type: "error", Message: "it broke", Retry: &yes, Restart: true, After: "1m30s"},
+		"soon":        {Type: "error", Message: "it broke", Retry: &yes, Restart: true},
 		"typed":       {Type: "broken", Message: "part: it broke"},
 		"own":         {Type: "no_stock", Message: "buy: tea is sold out"},
 		"fatal typed": {Type: "no_stock", Message: "sad: tea is sold out", Retry: &no},
 		"typed fatal": {Type: "broken", Message: "part: it broke", Retry: &no},
-		"retry fatal": {Type: "error", Message: "it broke", Retry: &yes, After: "1s"},
+		"retry fatal": {Type: "error", Message: "it broke", Retry: &yes, Restart: true, After: "1s"},
 		"deadline":    {Type: "error", Message: "context deadline exceeded"}, // from another context: this one has not ended
 		"reserved":    {Type: "reserved_type", Message: `the task failed with the error type "timeout", which is reserved for the host: not ours to say`},
 	}

@@ -80,7 +80,7 @@ func (g *guestEnd) Reset() { g.reset.Store(true) }
 
 // open connects a guest to a session on a server. wait returns what the guest sees after
 // the end: whether the session was lost.
-func open(t *testing.T, ctx context.Context, s system) (guest net.Conn, server *link, wait func() (lost bool)) {
+func open(t *testing.T, ctx context.Context, s system) (guest net.Conn, wait func() (lost bool)) {
 	t.Helper()
 	near, far := newLink()
 	var work sync.WaitGroup
@@ -99,11 +99,11 @@ func open(t *testing.T, ctx context.Context, s system) (guest net.Conn, server *
 	guest, host := net.Pipe()
 	end := &guestEnd{Conn: host}
 	work.Go(func() { _ = opened.Serve(ctx, end) })
-	return guest, far, func() bool { work.Wait(); return end.reset.Load() }
+	return guest, func() bool { work.Wait(); return end.reset.Load() }
 }
 
 func TestSession_carriesBytesInBothDirections(t *testing.T) {
-	guest, _, wait := open(t, t.Context(), func(_ context.Context, guest net.Conn) error {
+	guest, wait := open(t, t.Context(), func(_ context.Context, guest net.Conn) error {
 		_, err := io.CopyN(guest, guest, 300000)
 		return err
 	})
@@ -120,7 +120,7 @@ func TestSession_carriesBytesInBothDirections(t *testing.T) {
 
 func TestSession_receivesTheLastBytesOfTheGuest(t *testing.T) {
 	got := make(chan string, 1)
-	guest, _, wait := open(t, t.Context(), func(_ context.Context, guest net.Conn) error {
+	guest, wait := open(t, t.Context(), func(_ context.Context, guest net.Conn) error {
 		b, err := io.ReadAll(guest)
 		got <- string(b)
 		return err
@@ -138,22 +138,13 @@ func TestSession_isLost(t *testing.T) {
 		_, err := guest.Read(make([]byte, 1))
 		return err
 	}
-	for name, end := range map[string]func(server *link, cancel func()){
-		"link":   func(server *link, _ func()) { _ = server.Close() },
-		"cancel": func(_ *link, cancel func()) { cancel() },
-	} {
-		ctx, cancel := context.WithCancel(t.Context())
-		guest, server, wait := open(t, ctx, read)
-		end(server, cancel)
-		if _, err := guest.Read(make([]byte, 1)); err == nil {
-			t.Errorf("%s: the guest has received something", name)
-		}
-		if !wait() {
-			t.Errorf("%s: the guest sees a normal end", name)
-		}
-		cancel()
+	ctx, cancel := context.WithCancel(t.Context())
+	_, wait := open(t, ctx, read)
+	cancel()
+	if !wait() {
+		t.Error("the guest sees a normal end after its node has stopped")
 	}
-	guest, _, wait := open(t, t.Context(), func(_ context.Context, guest net.Conn) error {
+	guest, wait := open(t, t.Context(), func(_ context.Context, guest net.Conn) error {
 		connect.Reset(guest)
 		return nil
 	})
@@ -178,5 +169,32 @@ func TestOpen_returnsTheErrorOfTheServer(t *testing.T) {
 	_ = far.Close()
 	if _, err := Open(t.Context(), near, nil); !errors.Is(err, connect.ErrRelayLost) {
 		t.Errorf("%+v", err)
+	}
+}
+
+func TestSession_hidesALostServerFromTheGuest(t *testing.T) {
+	for _, stopsGracefully := range []bool{false, true} {
+		near, far := newLink()
+		ctx, stop := context.WithCancel(t.Context())
+		go func() {
+			_ = Serve(ctx, far, func(context.Context, []byte) (connect.Session, error) {
+				return system(func(ctx context.Context, _ net.Conn) error { <-ctx.Done(); return nil }), nil
+			})
+		}()
+		opened, err := Open(t.Context(), near, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !stopsGracefully {
+			_ = far.Close()
+		}
+		stop()
+		guest, host := net.Pipe()
+		if err := opened.Serve(t.Context(), host); !errors.Is(err, connect.ErrRelayLost) {
+			t.Errorf("the session has ended with %v", err)
+		}
+		if err := guest.SetDeadline(time.Time{}); err != nil {
+			t.Errorf("the guest's connection is closed: %v", err)
+		}
 	}
 }

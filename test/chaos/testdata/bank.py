@@ -15,7 +15,6 @@ settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgres
 django.setup()
 
 ACCOUNTS = 100
-OPTIONS = {"connections": ["db"], "max_deliveries": 20, "retry": {"max": 50, "backoff": "200ms", "max_backoff": "1s"}}
 
 
 class Account(models.Model):
@@ -32,7 +31,7 @@ class Entry(models.Model):
         app_label = "bank"
 
 
-@task(**OPTIONS)
+@task(connections=["db"])
 def create():
     with connection.schema_editor() as editor:
         editor.create_model(Account)
@@ -40,7 +39,7 @@ def create():
     Account.objects.bulk_create(Account(pk=number + 1) for number in range(ACCOUNTS))
 
 
-@task(**OPTIONS)
+@task(connections=["db"])
 def transfer(count: int) -> list[int]:
     """Returns what each account has gained."""
     gained = [0] * ACCOUNTS

@@ -56,7 +56,9 @@ def in_threads():
 def retries():
     before = context.retries
     sleep(0)
-    return [before, 1 // context.retries]
+    if not before:
+        raise Retry()
+    return [before, context.retries]
 
 @task
 def mixes():
@@ -112,7 +114,7 @@ func checkWaits(t *testing.T, c *windrow.Client) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{
-		"scatters": "500", "polls": "true", "in_threads": "[0,1,2,3,4]", "retries": "[0,1]", "mixes": "[1,3,2]", "conflicts": `"state_conflict"`,
+		"scatters": "500", "polls": "true", "in_threads": "[0,1,2,3,4]", "retries": "[1,1]", "mixes": "[1,3,2]", "conflicts": `"state_conflict"`,
 		"receives": "[17,17]",
 	} {
 		if task, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "functions." + name}); err != nil || string(task.Result) != want {
