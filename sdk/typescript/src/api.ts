@@ -2741,8 +2741,6 @@ export interface Endpoints {
   "POST /v1/tasks/{id}/revoke": { body?: Revoke; response: Submitted };
   /** Send a signal to a task */
   "POST /v1/tasks/{id}/signals/{name}": { body?: unknown; response: Submitted };
-  /** Restart a waiting task */
-  "POST /v1/tasks/{id}/restart": { response: Submitted };
   /** Revoke all tasks that match */
   "POST /v1/tasks/revoke": { query?: { consistency?: "stale" | "linearizable" }; body: RevokeMany; response: RevokedMany };
   /** Delete a finished task */
