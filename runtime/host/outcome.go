@@ -77,14 +77,16 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 	case frame.ExitStack:
 		return &queue.Error{Type: queue.ErrStackOverflow, Message: "stack overflow in the task"}
 	case frame.ExitMemory:
-		return &queue.Error{Type: queue.ErrOutOfMemory,
-			Message: fmt.Sprintf("the task exceeded its limit of %s for memory and files", size(a.memory())), Trace: text(r.Trace)}
+		if msg == "" {
+			msg = fmt.Sprintf("the task exceeded its limit of %s for memory and files: raise it with the option memory", size(a.memory()))
+		}
+		return &queue.Error{Type: queue.ErrOutOfMemory, Message: msg, Trace: text(r.Trace)}
 	case frame.ExitOutput:
 		return tooLong(a)
 	case frame.ExitSoft:
 		message := "the task stopped after its soft timeout"
 		if a.SoftTimeout != 0 { // a replay has none
-			message += " of " + a.SoftTimeout.String()
+			message += " of " + a.SoftTimeout.String() + ": raise it with the option soft_timeout"
 		}
 		return &queue.Error{Type: queue.ErrSoftTimeout, Message: message, Trace: text(r.Trace)}
 	case frame.ExitTimeout:
@@ -106,11 +108,11 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 }
 
 func tooLate(a *Attempt) string {
-	return fmt.Sprintf("the attempt exceeded its timeout of %s", a.timeout())
+	return fmt.Sprintf("the attempt exceeded its timeout of %s: raise it with the option timeout", a.timeout())
 }
 
 func tooMuchCPU(a *Attempt) string {
-	return fmt.Sprintf("the attempt exceeded its limit of %s of processor time", a.CPUTimeout)
+	return fmt.Sprintf("the attempt exceeded its limit of %s of processor time: raise it with the option cpu_timeout", a.CPUTimeout)
 }
 
 func tooLong(a *Attempt) *queue.Error {

@@ -8,8 +8,6 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
-	"github.com/tetratelabs/wazero/experimental/sysfs"
 	wasi "github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
 	"github.com/windrow-dev/windrow/runtime/wasm"
@@ -75,19 +73,16 @@ func (e *engine) compile(ctx context.Context, code wasm.Binary) (wazero.Compiled
 // hostModule is the name of the module that provides Windrow's host functions.
 const hostModule = "windrow"
 
-// link provides the imports: Windrow's functions, and WASI with its own
-// poll_oneoff.
+// link provides the imports: Windrow's functions, and WASI. Of wazero's WASI,
+// only the arguments, the environment, the clocks, random_get and proc_exit remain.
 func (e *engine) link(ctx context.Context, r *runner) error {
 	b := e.rt.NewHostModuleBuilder(wasi.ModuleName)
 	wasi.NewFunctionExporter().ExportFunctions(b)
 	b.NewFunctionBuilder().
 		WithGoModuleFunction(api.GoModuleFunc(r.pollOneoff), repeat(api.ValueTypeI32, 4), repeat(api.ValueTypeI32, 1)).
 		Export("poll_oneoff")
-	var watchers experimental.FunctionListenerFactory = &r.garbage
-	if r.image.pages != nil {
-		watchers = experimental.MultiFunctionListenerFactory(&r.garbage, &r.image)
-	}
-	if _, err := b.Instantiate(experimental.WithFunctionListenerFactory(ctx, watchers)); err != nil {
+	r.exportDescriptors(b)
+	if _, err := b.Instantiate(ctx); err != nil {
 		return fmt.Errorf("set up WASI: %w", err)
 	}
 	w := e.rt.NewHostModuleBuilder(hostModule)
@@ -147,10 +142,6 @@ func (e *engine) base(r *runner) wazero.ModuleConfig {
 	return wazero.NewModuleConfig().
 		WithName("").
 		WithStartFunctions().
-		WithStdin(&r.stdin).
-		WithStdout(&r.stdout).
-		WithStderr(&r.log).
-		WithFSConfig(mount(r.files)).
 		// wazero's default source seeds a generator for every instance, which
 		// would take half of a child's time.
 		WithRandSource(&r.continuation).
@@ -161,16 +152,6 @@ func (e *engine) base(r *runner) wazero.ModuleConfig {
 		WithNanotime(r.continuation.monotonicClock, 1).
 		WithNanosleep(r.sleep).
 		WithOsyield(func() {})
-}
-
-// mount mounts the guest's own files at the root, so that relative paths work
-// in all languages.
-func mount(f *files) wazero.FSConfig {
-	config, ok := wazero.NewFSConfig().(sysfs.FSConfig)
-	if !ok || f == nil {
-		return wazero.NewFSConfig() // during compilation
-	}
-	return config.WithSysFSMount(f, "/")
 }
 
 // readable shortens an error of the engine for the person who uploaded the

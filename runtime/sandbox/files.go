@@ -1,57 +1,72 @@
 package sandbox
 
 import (
-	"io/fs"
 	"math"
 	"sort"
 	"strings"
 	"time"
-
-	wazerosys "github.com/tetratelabs/wazero/experimental/sys"
-	"github.com/tetratelabs/wazero/sys"
 
 	"github.com/windrow-dev/windrow/runtime/record"
 )
 
 // Limits for the files of an attempt, in addition to the memory limit.
 const (
-	maxFiles = 65_536 // files and directories
-	maxOpen  = 1024   // open at the same time
+	maxFiles = 65_536 // names of files, directories and links
 	maxPath  = 4096   // bytes
 	maxName  = 255    // bytes
 )
 
-// files is the file system of an attempt. It is in memory, starts with an empty
-// directory /tmp, and is cleared after the attempt. It implements wazero's FS
-// without links and symbolic links.
-type files struct {
-	wazerosys.UnimplementedFS
+// fileLimit describes a limit that the guest has reached, and what its author can do about it.
+type fileLimit string
 
-	memory *memory
-	log    *record.Log // for times
-	root   *node
-	began  int64 // start of the attempt, in nanoseconds since 1970
-	dirty  bool  // the attempt has changed something
-	count  int   // number of nodes
-	open   int   // number of open handles of the instance, including the root
-	next   uint64
+const (
+	limitFiles fileLimit = "the task exceeded the fixed limit of 65,536 files and directories: divide its work among several tasks"
+	limitOpen  fileLimit = "the task exceeded the fixed limit of 1,024 open files: close each file when you are done with it"
+)
+
+// files is the file system of an attempt. It is in memory, starts with an empty
+// directory /tmp, and is cleared after the attempt.
+type files struct {
+	memory   *memory
+	log      *record.Log // for times
+	root     *node
+	began    int64     // start of the attempt, in nanoseconds since 1970
+	dirty    bool      // the attempt has changed something
+	exceeded fileLimit // empty unless the attempt was refused a file
+	count    int       // number of entries
+	next     uint64    // the last inode number or age
 }
 
-// node is a file or a directory.
-type node struct {
-	ino    uint64
-	parent *node // nil for the root and for removed nodes
-	mtime  int64 // nanoseconds since 1970, or atBeginning
-	atime  int64
-	opened int // number of open handles
+// nodeKind has the values of WASI's filetype.
+type nodeKind uint8
 
+const (
+	kindDirectory nodeKind = 3
+	kindFile      nodeKind = 4
+	kindSymlink   nodeKind = 7
+)
+
+// node is an inode.
+type node struct {
+	kind  nodeKind
+	ino   uint64
+	links int   // number of its names
+	mtime int64 // nanoseconds since 1970, or atBeginning
+	atime int64
+
+	// The content of a file, or the target of a symbolic link. It is freed when links and opened are both 0.
 	size   int64
 	blocks []uint32
+	opened int // number of descriptors
 
-	entries map[string]*entry // nil for a file
-	order   []*entry          // oldest first; removed entries have no node
-	gone    int               // number of removed entries in order
+	// The fields of a directory.
+	parent  *node // nil for the root
+	entries map[string]*entry
+	order   []*entry // oldest first; removed entries have no node
+	gone    int      // number of removed entries in order
 }
+
+func (n *node) isDir() bool { return n.kind == kindDirectory }
 
 // atBeginning stands for the start time of the attempt. 0 cannot do so, because
 // programs set it to create reproducible archives.
@@ -64,34 +79,40 @@ type entry struct {
 	age  uint64 // increases from entry to entry
 }
 
+// The ages of the two entries that every directory lists first. Those of real entries are higher.
+const (
+	ageOfDot    = 1
+	ageOfDotDot = 2
+)
+
 func newFiles(m *memory) *files {
-	f := &files{memory: m, log: &record.Log{}, root: &node{}}
+	f := &files{memory: m, log: &record.Log{}}
 	f.createTree()
 	return f
 }
 
-// createTree creates the files with which each attempt starts. The root is always
-// the same node, because an instance that runs many attempts keeps it open.
+// createTree creates the files with which each attempt starts.
 func (f *files) createTree() {
-	f.count, f.next, f.dirty = 0, 0, false
-	*f.root = *f.newNode(true)
-	f.link(f.root, "tmp", f.newNode(true))
+	f.count, f.next, f.dirty = 0, ageOfDotDot, false
+	f.root = f.newNode(kindDirectory)
+	f.root.links = 1
+	f.link(f.root, "tmp", f.newNode(kindDirectory))
 }
 
 // reset prepares the files for an attempt. It does nothing if the previous
 // attempt changed no file.
 func (f *files) reset(began time.Time) {
 	f.began = began.UnixNano()
+	f.exceeded = ""
 	if f.dirty {
 		f.createTree()
 	}
 }
 
-func (f *files) newNode(dir bool) *node {
-	f.count++
+func (f *files) newNode(kind nodeKind) *node {
 	f.next++
-	n := &node{ino: f.next, mtime: atBeginning, atime: atBeginning}
-	if dir {
+	n := &node{kind: kind, ino: f.next, mtime: atBeginning, atime: atBeginning}
+	if n.isDir() {
 		n.entries = map[string]*entry{}
 	}
 	return n
@@ -100,17 +121,25 @@ func (f *files) newNode(dir bool) *node {
 // link adds a node to a directory under a new name.
 func (f *files) link(dir *node, name string, n *node) {
 	f.next++
+	f.count++
+	name = strings.Clone(name) // or it would keep the whole path in memory
 	e := &entry{name: name, node: n, age: f.next}
 	dir.entries[name] = e
 	dir.order = append(dir.order, e)
-	n.parent = dir
+	n.links++
+	if n.isDir() {
+		n.parent = dir
+	}
 }
 
-// unlink removes a name. The node exists until its last handle is closed.
+// unlink removes a name. The node exists until its last descriptor is closed.
 func (f *files) unlink(dir *node, name string) {
 	e := dir.entries[name]
 	delete(dir.entries, name)
-	e.node.parent, e.node = nil, nil
+	f.count--
+	e.node.links--
+	e.node.parent = nil
+	e.node = nil
 	dir.gone++
 	if dir.gone <= len(dir.order)/2 {
 		return
@@ -124,186 +153,113 @@ func (f *files) unlink(dir *node, name string) {
 	dir.order, dir.gone = kept, 0
 }
 
-// drop frees a node that has neither a name nor an open handle.
+// drop frees a node that has neither a name nor a descriptor.
 func (f *files) drop(n *node) {
-	if n.parent != nil || n.opened > 0 || n == f.root {
+	if n.links > 0 || n.opened > 0 {
 		return
 	}
 	for _, b := range n.blocks {
 		f.memory.release(b)
 	}
 	n.blocks, n.size = nil, 0
-	f.count--
 }
 
 // changed records that the content of a node has changed.
 func (f *files) changed(n *node) {
 	f.dirty = true
-	n.mtime = f.log.Number(record.WallClock, time.Now().UnixNano())
+	n.mtime = f.now()
 }
 
-// place is the target of a path: an entry of a directory, or the root, which
-// has no dir.
-type place struct {
-	dir  *node
-	name string
-	node *node // nil if the name does not exist
-	must bool  // the path ends with a slash, so the target must be a directory
+func (f *files) now() int64 { return f.log.Number(record.WallClock, time.Now().UnixNano()) }
+
+// time returns a node's timestamp as the guest sees it.
+func (f *files) time(stored int64) int64 {
+	if stored == atBeginning {
+		return f.log.Number(record.WallClock, f.began)
+	}
+	return stored
 }
 
-// find resolves a path from the root. All parts except the last one must exist.
-func (f *files) find(path string) (place, wazerosys.Errno) {
-	if len(path) > maxPath {
-		return place{}, wazerosys.ENAMETOOLONG
-	}
-	p := place{node: f.root, must: strings.HasSuffix(path, "/")}
-	for part := range strings.SplitSeq(path, "/") {
-		switch {
-		case part == "" || part == "." && p.node != nil:
-			p.must = p.must || part == "."
-			continue
-		case part == "..": // never happens, because wazero resolves it
-			return place{}, wazerosys.EPERM
-		case len(part) > maxName:
-			return place{}, wazerosys.ENAMETOOLONG
-		case p.node == nil:
-			return place{}, wazerosys.ENOENT
-		case p.node.entries == nil:
-			return place{}, wazerosys.ENOTDIR
-		}
-		p.dir, p.name = p.node, part
-		p.node = nil
-		if e := p.dir.entries[part]; e != nil {
-			p.node = e.node
-		}
-	}
-	if p.must && p.node != nil && p.node.entries == nil {
-		return p, wazerosys.ENOTDIR
-	}
-	return p, 0
-}
+// The fstflags of WASI, which say how to set each time.
+const (
+	setAtime = 1 << iota
+	setAtimeNow
+	setMtime
+	setMtimeNow
+)
 
-// existing works like find, but returns ENOENT if the target does not exist.
-func (f *files) existing(path string) (place, wazerosys.Errno) {
-	p, errno := f.find(path)
-	if errno == 0 && p.node == nil {
-		errno = wazerosys.ENOENT
+func (f *files) setTimes(n *node, atime, mtime int64, flags uint32) errno {
+	has := func(all uint32) bool { return flags&all == all }
+	if has(setAtime|setAtimeNow) || has(setMtime|setMtimeNow) {
+		return errnoInval
 	}
-	return p, errno
-}
-
-// OpenFile implements FS.
-func (f *files) OpenFile(path string, flag wazerosys.Oflag, _ fs.FileMode) (wazerosys.File, wazerosys.Errno) {
-	p, errno := f.find(path)
-	if errno != 0 && (p.node == nil || flag&wazerosys.O_CREAT == 0) {
-		return nil, errno
-	}
-	access := flag & (wazerosys.O_RDWR | wazerosys.O_WRONLY)
+	f.dirty = true
 	switch {
-	case p.must && flag&wazerosys.O_CREAT != 0:
-		return nil, wazerosys.EISDIR
-	case p.node == nil && flag&wazerosys.O_CREAT == 0:
-		return nil, wazerosys.ENOENT
-	case p.node != nil && flag&wazerosys.O_CREAT != 0 && flag&wazerosys.O_EXCL != 0:
-		return nil, wazerosys.EEXIST
-	case p.node != nil && p.node.entries != nil && (access != 0 || flag&(wazerosys.O_CREAT|wazerosys.O_TRUNC) != 0):
-		return nil, wazerosys.EISDIR
-	case p.node != nil && p.node.entries == nil && flag&wazerosys.O_DIRECTORY != 0:
-		return nil, wazerosys.ENOTDIR
-	case f.open >= maxOpen || p.node == nil && f.count >= maxFiles:
-		return nil, wazerosys.EIO // wazero has no better code
+	case has(setAtime):
+		n.atime = atime
+	case has(setAtimeNow):
+		n.atime = f.now()
 	}
-	if p.node == nil {
-		p.node = f.newNode(false)
-		f.link(p.dir, p.name, p.node)
-		f.changed(p.node)
-		f.changed(p.dir)
-	}
-	h := &handle{files: f, node: p.node, reads: access != wazerosys.O_WRONLY, writes: access != 0, appends: flag&wazerosys.O_APPEND != 0}
-	if flag&wazerosys.O_TRUNC != 0 {
-		_ = f.resize(p.node, 0)
-	}
-	f.open++
-	p.node.opened++
-	return h, 0
-}
-
-// Stat implements FS.
-func (f *files) Stat(path string) (sys.Stat_t, wazerosys.Errno) {
-	p, errno := f.existing(path)
-	if errno != 0 {
-		return sys.Stat_t{}, errno
-	}
-	return f.stat(p.node), 0
-}
-
-// Lstat implements FS.
-func (f *files) Lstat(path string) (sys.Stat_t, wazerosys.Errno) { return f.Stat(path) }
-
-func (f *files) stat(n *node) sys.Stat_t {
-	st := sys.Stat_t{Dev: 1, Ino: n.ino, Mode: 0o600, Nlink: 1, Size: n.size, Mtim: n.mtime, Atim: n.atime}
-	if n.entries != nil {
-		st.Mode = fs.ModeDir | 0o700
-	}
-	if st.Mtim == atBeginning {
-		st.Mtim = f.log.Number(record.WallClock, f.began)
-	}
-	if st.Atim == atBeginning {
-		st.Atim = st.Mtim
-	}
-	st.Ctim = st.Mtim
-	if n.parent == nil && n != f.root { // removed; programs that lock files check for this
-		st.Nlink = 0
-	}
-	return st
-}
-
-// Mkdir implements FS.
-func (f *files) Mkdir(path string, _ fs.FileMode) wazerosys.Errno {
-	p, errno := f.find(path)
 	switch {
-	case p.node != nil:
-		return wazerosys.EEXIST
-	case errno != 0:
-		return errno
-	case f.count >= maxFiles:
-		return wazerosys.EIO
+	case has(setMtime):
+		n.mtime = mtime
+	case has(setMtimeNow):
+		n.mtime = f.now()
 	}
-	dir := f.newNode(true)
-	f.link(p.dir, p.name, dir)
-	f.changed(dir)
+	return success
+}
+
+// add gives a node a name that does not exist yet.
+func (f *files) add(p place, n *node) errno {
+	if f.count >= maxFiles {
+		f.exceeded = limitFiles
+		return errnoNoSpace
+	}
+	f.link(p.dir, p.name, n)
 	f.changed(p.dir)
-	return 0
+	return success
 }
 
-// Rmdir implements FS.
-func (f *files) Rmdir(path string) wazerosys.Errno {
-	p, errno := f.existing(path)
-	switch {
-	case errno != 0:
-		return errno
-	case p.dir == nil:
-		return wazerosys.EINVAL
-	case p.node.entries == nil:
-		return wazerosys.ENOTDIR
-	case len(p.node.entries) > 0:
-		return wazerosys.ENOTEMPTY
+// create adds an empty node under a name that does not exist yet.
+func (f *files) create(p place, kind nodeKind) (*node, errno) {
+	n := f.newNode(kind)
+	if err := f.add(p, n); err != success {
+		return nil, err
 	}
-	f.remove(p)
-	return 0
+	n.atime, n.mtime = p.dir.mtime, p.dir.mtime
+	return n, success
 }
 
-// Unlink implements FS.
-func (f *files) Unlink(path string) wazerosys.Errno {
-	p, errno := f.existing(path)
+func (f *files) hardLink(from, to place) errno {
 	switch {
-	case errno != 0:
-		return errno
-	case p.node.entries != nil:
-		return wazerosys.EISDIR
+	case from.node == nil:
+		return errnoNoEnt
+	case to.node != nil:
+		return errnoExist
+	case from.node.isDir():
+		return errnoPerm
 	}
-	f.remove(p)
-	return 0
+	return f.add(to, from.node)
+}
+
+// symlink stores the target like the content of a file, so that it counts towards the memory limit.
+func (f *files) symlink(target string, p place) errno {
+	if p.node != nil {
+		return errnoExist
+	}
+	n := f.newNode(kindSymlink)
+	defer f.drop(n) // unless it gets its name
+	if err := f.write(n, []byte(target), 0); err != success {
+		return err
+	}
+	return f.add(p, n)
+}
+
+// target returns the relative path that a symbolic link points to.
+func (f *files) target(link *node) string {
+	b := make([]byte, link.size)
+	f.read(link, b, 0)
+	return string(b)
 }
 
 func (f *files) remove(p place) {
@@ -312,96 +268,54 @@ func (f *files) remove(p place) {
 	f.drop(p.node)
 }
 
-// Rename implements FS.
-func (f *files) Rename(from, to string) wazerosys.Errno {
-	old, errno := f.existing(from)
-	if errno != 0 {
-		return errno
+func (f *files) rename(from, to place) errno {
+	if err := movable(from, to); err != success || from.node == to.node {
+		return err
 	}
-	target, errno := f.find(to)
-	if errno != 0 && target.node == nil { // movable reports a slash after the name of a file
-		return errno
+	if to.node != nil {
+		f.remove(to)
 	}
-	if errno := movable(old, target); errno != 0 || old.node == target.node {
-		return errno
-	}
-	if target.node != nil {
-		f.remove(target)
-	}
-	f.unlink(old.dir, old.name)
-	f.link(target.dir, target.name, old.node)
-	f.changed(old.dir)
-	f.changed(target.dir)
-	return 0
+	f.unlink(from.dir, from.name)
+	f.link(to.dir, to.name, from.node)
+	f.changed(from.dir)
+	f.changed(to.dir)
+	return success
 }
 
-// movable returns an error if a rename is not possible.
-func movable(old, target place) wazerosys.Errno {
-	isDir := old.node.entries != nil
+// movable returns an error if a rename is not possible. If there are several reasons, the order of the
+// checks picks the one that Linux reports.
+func movable(from, to place) errno {
 	switch {
-	case old.dir == nil || target.dir == nil:
-		return wazerosys.EINVAL
-	case !isDir && target.must:
-		return wazerosys.ENOTDIR
-	case old.node == target.node:
-		return 0
+	case from.dir == nil || to.dir == nil:
+		return errnoBusy
+	case from.node == nil:
+		return errnoNoEnt
+	case to.dir.within(from.node):
+		return errnoInval
+	case from.dir.within(to.node):
+		return errnoNotEmpty
+	case !from.node.isDir() && (from.must || to.must):
+		return errnoNotDir
+	case to.node == nil || to.node == from.node:
+		return success
+	case from.node.isDir() && !to.node.isDir():
+		return errnoNotDir
+	case !from.node.isDir() && to.node.isDir():
+		return errnoIsDir
+	case len(to.node.entries) > 0:
+		return errnoNotEmpty
 	}
-	for up := target.dir; isDir && up != nil; up = up.parent {
-		if up == old.node {
-			return wazerosys.EINVAL
+	return success
+}
+
+// within reports whether a directory is the given node, or lies below it.
+func (n *node) within(ancestor *node) bool {
+	for up := n; up != nil; up = up.parent {
+		if up == ancestor {
+			return true
 		}
 	}
-	for up := old.dir; up != nil; up = up.parent {
-		if up == target.node {
-			return wazerosys.ENOTEMPTY
-		}
-	}
-	switch {
-	case target.node == nil:
-		return 0
-	case isDir && target.node.entries == nil:
-		return wazerosys.ENOTDIR
-	case !isDir && target.node.entries != nil:
-		return wazerosys.EISDIR
-	case len(target.node.entries) > 0:
-		return wazerosys.ENOTEMPTY
-	}
-	return 0
-}
-
-// Readlink implements FS. It reports that the path is not a symbolic link,
-// which programs that resolve paths expect.
-func (f *files) Readlink(path string) (string, wazerosys.Errno) {
-	_, errno := f.existing(path)
-	if errno == 0 {
-		errno = wazerosys.EINVAL
-	}
-	return "", errno
-}
-
-// Chmod implements FS. It changes nothing, because WASI has no permissions.
-func (f *files) Chmod(path string, _ fs.FileMode) wazerosys.Errno {
-	_, errno := f.existing(path)
-	return errno
-}
-
-// Utimens implements FS.
-func (f *files) Utimens(path string, atim, mtim int64) wazerosys.Errno {
-	p, errno := f.existing(path)
-	if errno == 0 {
-		f.setTimes(p.node, atim, mtim)
-	}
-	return errno
-}
-
-func (f *files) setTimes(n *node, atim, mtim int64) {
-	f.dirty = true
-	if atim != wazerosys.UTIME_OMIT {
-		n.atime = atim
-	}
-	if mtim != wazerosys.UTIME_OMIT {
-		n.mtime = mtim
-	}
+	return false
 }
 
 // list returns at most the given number of entries that are newer than the
@@ -418,4 +332,69 @@ func (n *node) list(after uint64, limit int) []*entry {
 		}
 	}
 	return found
+}
+
+// read copies the bytes of a file from an offset.
+func (f *files) read(n *node, p []byte, off int64) (read int) {
+	if off >= n.size {
+		return 0
+	}
+	p = p[:min(int64(len(p)), n.size-off)]
+	for len(p) > 0 {
+		b := f.memory.block(n.blocks[off/blockSize])
+		done := copy(p, b[off%blockSize:])
+		p, off, read = p[done:], off+int64(done), read+done
+	}
+	return read
+}
+
+// write writes bytes at an offset. If there is not enough memory, it writes
+// nothing.
+func (f *files) write(n *node, p []byte, off int64) errno {
+	end := off + int64(len(p))
+	switch {
+	case off < 0 || end < 0:
+		return errnoInval
+	case len(p) == 0:
+		return success
+	}
+	if err := f.resize(n, max(end, n.size)); err != success {
+		return err
+	}
+	for len(p) > 0 {
+		b := f.memory.block(n.blocks[off/blockSize])
+		done := copy(b[off%blockSize:], p)
+		p, off = p[done:], off+int64(done)
+	}
+	return success
+}
+
+// resize truncates a file or extends it with zeros. The zeros use as much
+// memory as other bytes.
+func (f *files) resize(n *node, size int64) errno {
+	if size > f.memory.limit {
+		f.memory.refused = true
+		return errnoNoSpace
+	}
+	need := int((size + blockSize - 1) / blockSize)
+	if more := need - len(n.blocks); more > 0 {
+		if !f.memory.canAllocate(int64(more)) {
+			f.memory.refused = true
+			return errnoNoSpace
+		}
+		for range more {
+			n.blocks = append(n.blocks, f.memory.take())
+		}
+		f.memory.grown()
+	}
+	for _, b := range n.blocks[need:] {
+		f.memory.release(b)
+	}
+	n.blocks = n.blocks[:need]
+	if rest := size % blockSize; rest > 0 && size < n.size {
+		clear(f.memory.block(n.blocks[need-1])[rest:])
+	}
+	n.size = size
+	f.changed(n)
+	return success
 }

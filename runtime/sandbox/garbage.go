@@ -1,16 +1,11 @@
 package sandbox
 
 import (
-	"context"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"strings"
 	"sync"
 	"time"
-
-	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
 )
 
 // garbage runs Go's garbage collector between attempts and in host calls. The
@@ -106,30 +101,6 @@ func (g *garbage) call() {
 		g.look(time.Now())
 	}
 }
-
-// NewFunctionListener implements experimental.FunctionListenerFactory. It selects
-// the functions of WASI that leave garbage: those with a path or a list of files.
-func (g *garbage) NewFunctionListener(f api.FunctionDefinition) experimental.FunctionListener {
-	for _, name := range f.ExportNames() {
-		if strings.HasPrefix(name, "path_") || name == "fd_readdir" || name == "fd_prestat_dir_name" {
-			return g
-		}
-	}
-	return nil
-}
-
-// Before implements experimental.FunctionListener.
-func (*garbage) Before(context.Context, api.Module, api.FunctionDefinition, []uint64, experimental.StackIterator) {
-}
-
-// After implements experimental.FunctionListener. It looks at the heap each time,
-// because a path can be as long as the guest's memory.
-func (g *garbage) After(context.Context, api.Module, api.FunctionDefinition, []uint64) {
-	g.look(time.Now())
-}
-
-// Abort implements experimental.FunctionListener.
-func (*garbage) Abort(context.Context, api.Module, api.FunctionDefinition, error) {}
 
 // setLimit sets the limit according to the size of the heap without garbage.
 func (g *garbage) setLimit() { g.limit = 2 * g.heap() }

@@ -47,7 +47,7 @@ func TestGarbage_ofWASIIsCollected(t *testing.T) {
 		args  []int
 		times int
 	}{
-		"path_filestat_get": {"\x7f\x7f\x7f\x7f\x7f", []int{3, 0, 0, 60_000, 0}, 2000},       // 60 KB for each call
+		"path_filestat_get": {"\x7f\x7f\x7f\x7f\x7f", []int{3, 0, 0, 4000, 0}, 30_000},       // 4 KB for each call
 		"fd_readdir":        {"\x7f\x7f\x7f\x7e\x7f", []int{3, 1000, 1000, 0, 100}, 400_000}, // 168 bytes
 	} {
 		ctx := context.Background()

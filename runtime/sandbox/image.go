@@ -1,12 +1,9 @@
 package sandbox
 
 import (
-	"context"
 	"errors"
-	"strings"
 
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/module"
@@ -17,27 +14,22 @@ import (
 // because the pages that the previous attempt wrote are copied back. For a guest
 // in Go, this takes 20 µs, and a new instance 4 ms.
 //
-// State outside the linear memory cannot be copied back. So the instance is
-// closed, and the next attempt initializes a new one, if the attempt
-//   - ended with an error of the engine or with proc_exit
-//   - left a file open, or changed a descriptor that every instance has
+// The engine's own state cannot be copied back. So the instance is closed, and the next
+// attempt initializes a new one, if the attempt ended with a trap or with proc_exit.
 //
 // Modules that can change tables or drop segments have no image at all.
 type image struct {
-	pages   *pages // nil if the module or the system does not allow images
-	mod     api.Module
-	size    int64 // of the memory, in bytes
-	globals []global
-	random  goRandom
-	origin  []byte // see record.Continuation
-	taken   int64  // time of the guest's monotonic clock in the image
-	behind  int64  // nanoseconds by which that clock is behind frame.Now
-	unused  int    // consecutive images that only one attempt has used
-	paused  int    // attempts since the last of them
-	// foreign reports whether the guest has changed state outside its memory
-	// since its instance was created.
-	foreign  bool
-	open     int    // files that the attempt has opened and not closed
+	pages    *pages // nil if the module or the system does not allow images
+	mod      api.Module
+	size     int64 // of the memory, in bytes
+	globals  []global
+	random   goRandom
+	origin   []byte // see record.Continuation
+	taken    int64  // time of the guest's monotonic clock in the image
+	behind   int64  // nanoseconds by which that clock is behind frame.Now
+	unused   int    // consecutive images that only one attempt has used
+	paused   int    // attempts since the last of them
+	foreign  bool   // the initialization has made a host call, whose effect later attempts would lack
 	restored bool   // the memory is already that of the image
 	drawn    []byte // random bytes that the initialization has received
 	begun    bool   // the initialization has ended
@@ -64,7 +56,6 @@ func (m *image) fits(limit int64, r *region) bool {
 // start prepares for a new instance.
 func (m *image) start() {
 	m.foreign = false
-	m.open = 0
 	m.begun = false
 	m.behind = 0
 	m.drawn = m.drawn[:0]
@@ -80,7 +71,7 @@ func (m *image) now() int64 { return frame.Now() - m.behind }
 func (m *image) continueClock() { m.behind = frame.Now() - m.taken }
 
 // capture stores the state of an instance whose initialization has ended. quiet
-// reports whether the initialization has written no log and no files, which later
+// reports whether the initialization has left no log, file or descriptor, which later
 // attempts would lack.
 func (m *image) capture(mod api.Module, memory *memory, quiet bool) {
 	// An initialization that was refused memory may have continued without it.
@@ -89,7 +80,7 @@ func (m *image) capture(mod api.Module, memory *memory, quiet bool) {
 		return
 	}
 	linear := mod.Memory()
-	if linear == nil || m.foreign || m.open != 0 || !quiet || int64(linear.Size()) != memory.size {
+	if linear == nil || m.foreign || !quiet || int64(linear.Size()) != memory.size {
 		m.pages = nil // it will be the same next time
 		return
 	}
@@ -174,7 +165,7 @@ func (m *image) reset(memory *memory) error {
 
 // reusable reports whether a reset is enough to make the instance new.
 func (m *image) reusable(err error) bool {
-	return m.mod != nil && !m.foreign && m.open == 0 && (err == nil || isReturned(err))
+	return m.mod != nil && !m.foreign && (err == nil || isReturned(err))
 }
 
 // drop forgets the image. The instance must then be closed.
@@ -196,54 +187,3 @@ func (m *image) drew(p []byte) {
 		m.drawn = append(m.drawn, p[:min(len(p), goSeed+1)]...)
 	}
 }
-
-// stateless lists the WASI functions that change nothing in the host which a
-// later attempt could see.
-var stateless = map[string]bool{
-	"args_get": true, "args_sizes_get": true, "environ_get": true, "environ_sizes_get": true,
-	"clock_res_get": true, "clock_time_get": true, "random_get": true, "sched_yield": true,
-	"fd_fdstat_get": true, "fd_prestat_get": true, "fd_prestat_dir_name": true,
-	"fd_read": true, "fd_write": true, "poll_oneoff": true, "proc_exit": true,
-}
-
-// NewFunctionListener implements experimental.FunctionListenerFactory for the
-// functions of WASI.
-func (m *image) NewFunctionListener(f api.FunctionDefinition) experimental.FunctionListener {
-	if len(f.ExportNames()) == 1 && stateless[f.ExportNames()[0]] {
-		return nil
-	}
-	return m
-}
-
-// lastDescriptor is the last descriptor that every instance has: the root
-// directory. The others are stdin, stdout and stderr.
-const lastDescriptor = 3
-
-// Before implements experimental.FunctionListener. It finds calls that change a
-// descriptor of the next attempt. Files themselves are deleted between attempts.
-// Flags that the initialization sets are the same for all attempts. Go does so.
-func (m *image) Before(_ context.Context, _ api.Module, f api.FunctionDefinition, params []uint64, _ experimental.StackIterator) {
-	name := f.ExportNames()[0]
-	switch {
-	case !m.begun && name == "fd_fdstat_set_flags":
-	case strings.HasPrefix(name, "path_"):
-	case !strings.HasPrefix(name, "fd_"), name == "fd_renumber", uint32(params[0]) <= lastDescriptor:
-		m.foreign = true
-	}
-}
-
-// After implements experimental.FunctionListener. It counts open files.
-func (m *image) After(_ context.Context, _ api.Module, f api.FunctionDefinition, results []uint64) {
-	if len(results) == 0 || results[0] != 0 { // wazero also passes stale parameters
-		return
-	}
-	switch f.ExportNames()[0] {
-	case "path_open":
-		m.open++
-	case "fd_close":
-		m.open--
-	}
-}
-
-// Abort implements experimental.FunctionListener.
-func (*image) Abort(context.Context, api.Module, api.FunctionDefinition, error) {}

@@ -168,10 +168,10 @@ func escapes() {
 		"ptrace": unix.PtraceAttach(parent), "kill": unix.Kill(parent, 0),
 		"execve": unix.Exec("/bin/true", []string{"true"}, nil),
 		"mkdir":  unix.Mkdir("/tmp/windrow-escape", 0o700),
-		"bpf":    errno(unix.SYS_BPF), "io_uring": errno(unix.SYS_IO_URING_SETUP), "unshare": unix.Unshare(unix.CLONE_NEWNS),
-		"clone3": errno(unix.SYS_CLONE3), "mount": unix.Mount("/", "/", "", unix.MS_BIND, ""), "keyctl": errno(unix.SYS_KEYCTL),
-		"memfd": errno(unix.SYS_MEMFD_CREATE), "process_vm_writev": errno(unix.SYS_PROCESS_VM_WRITEV), "prlimit": errno(unix.SYS_PRLIMIT64),
-		"setns": errno(unix.SYS_SETNS), "userfaultfd": errno(unix.SYS_USERFAULTFD), "perf": errno(unix.SYS_PERF_EVENT_OPEN),
+		"bpf":    trySyscall(unix.SYS_BPF), "io_uring": trySyscall(unix.SYS_IO_URING_SETUP), "unshare": unix.Unshare(unix.CLONE_NEWNS),
+		"clone3": trySyscall(unix.SYS_CLONE3), "mount": unix.Mount("/", "/", "", unix.MS_BIND, ""), "keyctl": trySyscall(unix.SYS_KEYCTL),
+		"memfd": trySyscall(unix.SYS_MEMFD_CREATE), "process_vm_writev": trySyscall(unix.SYS_PROCESS_VM_WRITEV), "prlimit": trySyscall(unix.SYS_PRLIMIT64),
+		"setns": trySyscall(unix.SYS_SETNS), "userfaultfd": trySyscall(unix.SYS_USERFAULTFD), "perf": trySyscall(unix.SYS_PERF_EVENT_OPEN),
 	} {
 		say("escape "+name, err == nil)
 		if err != nil && !errors.Is(err, unix.EPERM) && !errors.Is(err, unix.EACCES) {
@@ -184,7 +184,7 @@ func escapes() {
 	say("escape shared memory", err == nil)
 }
 
-func errno(call uintptr) error {
+func trySyscall(call uintptr) error {
 	if _, _, e := unix.Syscall6(call, 0, 0, 0, 0, 0, 0); e != 0 {
 		return e
 	}

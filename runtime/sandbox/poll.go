@@ -12,11 +12,6 @@ import (
 
 // Numbers from WASI that poll_oneoff needs.
 const (
-	wasiSuccess = 0
-	wasiBadf    = 8
-	wasiFault   = 21
-	wasiInval   = 28
-
 	eventClock   = 0
 	eventFdRead  = 1
 	eventFdWrite = 2
@@ -36,18 +31,18 @@ func (r *runner) pollOneoff(_ context.Context, mod api.Module, stack []uint64) {
 	stack[0] = uint64(r.poll(mod.Memory(), in, out, n, count))
 }
 
-func (r *runner) poll(mem api.Memory, in, out, n, count uint32) uint32 {
+func (r *runner) poll(mem api.Memory, in, out, n, count uint32) errno {
 	if n == 0 || n > maxSubscription {
-		return wasiInval
+		return errnoInval
 	}
 	subs, ok := mem.Read(in, n*subscriptionLen)
 	events, ok2 := mem.Read(out, n*eventLen)
 	if !ok || !ok2 {
-		return wasiFault
+		return errnoFault
 	}
-	sleep, errno := r.shortest(subs)
-	if errno != wasiSuccess {
-		return errno
+	sleep, err := r.shortest(subs)
+	if err != success {
+		return err
 	}
 	if sleep > 0 {
 		r.sleep(int64(sleep))
@@ -58,18 +53,18 @@ func (r *runner) poll(mem api.Memory, in, out, n, count uint32) uint32 {
 		if sub[8] == eventClock && !r.rung(sub, sleep) {
 			continue
 		}
-		putEvent(events[written*eventLen:][:eventLen], sub, r.files != nil && r.files.open > 1)
+		putEvent(events[written*eventLen:][:eventLen], sub)
 		written++
 	}
 	if !mem.WriteUint32Le(count, written) {
-		return wasiFault
+		return errnoFault
 	}
-	return wasiSuccess
+	return success
 }
 
 // shortest returns how long to sleep: until the first clock expires, or 0 if
 // the poll includes a stream.
-func (r *runner) shortest(subs []byte) (time.Duration, uint32) {
+func (r *runner) shortest(subs []byte) (time.Duration, errno) {
 	least := time.Duration(-1)
 	for ; len(subs) > 0; subs = subs[subscriptionLen:] {
 		switch subs[8] {
@@ -78,12 +73,15 @@ func (r *runner) shortest(subs []byte) (time.Duration, uint32) {
 				least = w
 			}
 		case eventFdRead, eventFdWrite:
+			if r.descriptors.get(binary.LittleEndian.Uint32(subs[16:])) == nil {
+				return 0, errnoBadf
+			}
 			least = 0
 		default:
-			return 0, wasiInval
+			return 0, errnoInval
 		}
 	}
-	return least, wasiSuccess
+	return least, success
 }
 
 // rung reports whether the clock of a subscription has expired after a sleep.
@@ -109,17 +107,12 @@ func (r *runner) wait(sub []byte) time.Duration {
 	return max(0, time.Duration(min(at, 1<<63-1))-time.Duration(now))
 }
 
-// putEvent writes the event of a subscription. Files are always ready. hasFiles
-// reports whether any file is open, other than the root directory.
-func putEvent(event, sub []byte, hasFiles bool) {
+// putEvent writes the event of a subscription. Files are always ready.
+func putEvent(event, sub []byte) {
 	clear(event)
 	copy(event, sub[:8]) // userdata
 	event[10] = sub[8]
 	if sub[8] == eventClock {
-		return
-	}
-	if fd := binary.LittleEndian.Uint32(sub[16:]); fd > 2 && !hasFiles {
-		binary.LittleEndian.PutUint16(event[8:], wasiBadf)
 		return
 	}
 	binary.LittleEndian.PutUint64(event[16:], 1) // minimum number of bytes that are ready

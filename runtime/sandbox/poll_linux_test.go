@@ -36,22 +36,23 @@ func TestPoll(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		subs  []sub
-		errno uint32
+		errno errno
 		rung  []byte // userdata of the events
 		least time.Duration
 	}{
-		{"none", nil, wasiInval, nil, 0},
-		{"relative", []sub{{eventClock, 1, 20 * ms, false}}, wasiSuccess, []byte{1}, 20 * ms},
-		{"absolute, past", []sub{{eventClock, 0, 5, true}}, wasiSuccess, []byte{1}, 0},
-		{"absolute", []sub{{eventClock, 1, time.Duration(frame.Now()) + 100*ms, true}}, wasiSuccess, []byte{1}, 0},
-		{"the first of two", []sub{{eventClock, 1, time.Hour, false}, {eventClock, 1, 10 * ms, false}}, wasiSuccess, []byte{2}, 10 * ms},
-		{"stdin", []sub{{eventClock, 1, time.Hour, false}, {eventFdRead, 0, 0, false}}, wasiSuccess, []byte{2}, 0},
-		{"stdout", []sub{{eventFdWrite, 1, 0, false}}, wasiSuccess, []byte{1}, 0},
-		{"unknown event", []sub{{9, 1, 0, false}}, wasiInval, nil, 0},
+		{"none", nil, errnoInval, nil, 0},
+		{"relative", []sub{{eventClock, 1, 20 * ms, false}}, success, []byte{1}, 20 * ms},
+		{"absolute, past", []sub{{eventClock, 0, 5, true}}, success, []byte{1}, 0},
+		{"absolute", []sub{{eventClock, 1, time.Duration(frame.Now()) + 100*ms, true}}, success, []byte{1}, 0},
+		{"the first of two", []sub{{eventClock, 1, time.Hour, false}, {eventClock, 1, 10 * ms, false}}, success, []byte{2}, 10 * ms},
+		{"stdin", []sub{{eventClock, 1, time.Hour, false}, {eventFdRead, 0, 0, false}}, success, []byte{2}, 0},
+		{"stdout", []sub{{eventFdWrite, 1, 0, false}}, success, []byte{1}, 0},
+		{"closed descriptor", []sub{{eventFdRead, 7, 0, false}}, errnoBadf, nil, 0},
+		{"unknown event", []sub{{9, 1, 0, false}}, errnoInval, nil, 0},
 	} {
 		mem := wazerotest.NewMemory(wazerotest.PageSize)
 		mem.Write(0, subscriptions(c.subs...))
-		r := &runner{page: testPage()}
+		r := &runner{page: testPage(), descriptors: *testDescriptors(t)}
 		r.stop.begin(time.Now(), time.Hour, 0, 0)
 		start := time.Now()
 		errno := r.poll(mem, 0, 4096, uint32(len(c.subs)), 8192)
@@ -77,18 +78,6 @@ func TestPoll(t *testing.T) {
 	}
 }
 
-// TestPoll_filesAreReady verifies that open files are reported as ready, and
-// others as invalid.
-func TestPoll_filesAreReady(t *testing.T) {
-	for open, want := range []uint16{wasiBadf, wasiSuccess} {
-		event := make([]byte, eventLen)
-		putEvent(event, subscriptions(sub{eventFdRead, 7, 0, false}), open > 0)
-		if got := binary.LittleEndian.Uint16(event[8:]); got != want {
-			t.Errorf("with %d files open: error %d, want %d", open, got, want)
-		}
-	}
-}
-
 func FuzzPoll(f *testing.F) {
 	f.Add(subscriptions(sub{eventClock, 1, 5, false}, sub{eventFdRead, 7, 0, false}), uint32(0), uint32(4096), uint32(2))
 	f.Fuzz(func(t *testing.T, b []byte, in, out, n uint32) {
@@ -104,7 +93,7 @@ func FuzzPoll(f *testing.F) {
 		if in%subscriptionLen != 0 {
 			return // the other bytes are times
 		}
-		r := &runner{page: testPage()}
+		r := &runner{page: testPage(), descriptors: *testDescriptors(t)}
 		r.stop.begin(time.Now(), time.Hour, 0, 0)
 		defer func() { _ = r.page.Close() }()
 		r.poll(mem, in, out, n, 8192)

@@ -34,16 +34,17 @@ type runner struct {
 	in      *parentReader // nil if nothing replies to host calls
 	out     *parentWriter
 
-	ctx    context.Context // passes the memory to wazero
-	config wazero.ModuleConfig
-	first  wazero.ModuleConfig // configuration for a task's first attempt
-	args   []byte              // arguments in both configurations, as in frame.Attempt.Args
-	memory memory
-	image  image
-	files  *files
-	stdin  input
-	stdout output
-	log    log
+	ctx         context.Context // passes the memory to wazero
+	config      wazero.ModuleConfig
+	first       wazero.ModuleConfig // configuration for a task's first attempt
+	args        []byte              // arguments in both configurations, as in frame.Attempt.Args
+	memory      memory
+	image       image
+	files       *files
+	descriptors descriptors
+	stdin       input
+	stdout      output
+	log         log
 
 	attempt      *frame.Attempt
 	stop         stopper
@@ -73,6 +74,7 @@ func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.Sta
 	r.resumes = e.mod.ExportedFunctions()[resumeExport] != nil
 	r.memory.tell = page.SetMemory
 	r.files = newFiles(&r.memory)
+	r.descriptors.files = r.files
 	r.continuation.r, r.files.log, r.log.muted = r, &r.continuation.log, r.continuation.repeats
 	r.continuation.stack.entries = &r.entries
 	if slices.Contains(os.Args, NameUnsaved) {
@@ -161,6 +163,7 @@ func (r *runner) begin(a *frame.Attempt) {
 	r.log.reset(a.MaxLog, to)
 	r.host = hostState{}
 	r.files.reset(r.began)
+	r.descriptors.reset(&r.stdin, &r.stdout, &r.log)
 	if r.reactor || a.Describe {
 		r.stdout.reset(a.MaxOutput, &r.log)
 		return
@@ -265,7 +268,6 @@ func (r *runner) instantiate() (mod api.Module, err error) {
 		}
 	}()
 	r.image.start()
-	r.files.open = 0
 	r.setArgs(r.attempt.Args)
 	cfg := r.first
 	if !r.reactor {
@@ -373,7 +375,7 @@ func (r *runner) prepare(mod api.Module) error {
 	}
 	r.continuation.initialized()
 	if wanted != 0 && r.image.pages != nil {
-		r.image.capture(mod, &r.memory, !r.log.used && len(r.stdout.b) == 0 && !r.files.dirty)
+		r.image.capture(mod, &r.memory, !r.log.used && len(r.stdout.b) == 0 && r.descriptors.pristine())
 	}
 	return nil
 }
@@ -437,16 +439,32 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	switch {
 	case r.host.failed != nil && (res.Exit == frame.ExitOK || res.Exit == frame.ExitCode):
 		res.Exit, res.Message = frame.ExitFail, r.host.failed
+	case r.ranOutOfMemory(res):
+		res.Exit, res.Message = frame.ExitMemory, []byte(r.files.exceeded)
 	case res.Exit == frame.ExitOK:
 		res.Requests = r.host.requests.text()
 		if r.host.requests.wait == nil {
 			res.Output = r.stdout.b
 		}
-	case r.memory.refused && (res.Exit == frame.ExitTrap || res.Exit == frame.ExitCode && res.Code != queue.ExitTempFail):
-		res.Exit = frame.ExitMemory
 	case r.host.toldSoft && (res.Exit == frame.ExitTrap || res.Exit == frame.ExitCode):
 		res.Exit = frame.ExitSoft
 	}
+}
+
+// ranOutOfMemory reports whether the attempt fails because it was refused memory or a file. A command fails even
+// if it exits with 0: many programs ignore a failed write, or take a failed allocation for the end of their input.
+// In the languages of reactors, these are errors that the task has handled if it succeeds.
+func (r *runner) ranOutOfMemory(res *frame.Result) bool {
+	if !r.memory.refused && r.files.exceeded == "" {
+		return false
+	}
+	switch res.Exit { //nolint:exhaustive // the others name a limit of their own
+	case frame.ExitOK:
+		return !r.reactor
+	case frame.ExitCode:
+		return !r.reactor || res.Code != queue.ExitTempFail
+	}
+	return res.Exit == frame.ExitTrap
 }
 
 // divergence returns why a function cannot continue from its record, or "" for another error.

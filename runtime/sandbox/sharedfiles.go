@@ -110,7 +110,11 @@ func (f *files) apply(c *sharedfiles.Change, _ int64, content io.Reader) error {
 	if p.node != nil { // a folder
 		return nil
 	}
-	n := f.newNode(c.Folder)
+	kind := kindFile
+	if c.Folder {
+		kind = kindDirectory
+	}
+	n := f.newNode(kind)
 	f.link(p.dir, p.name, n)
 	if f.resize(n, c.Size) != 0 {
 		return errNoRoom
@@ -168,10 +172,12 @@ func (f *files) writeChanges(w *bufio.Writer, before map[string]version) error {
 		switch {
 		case !utf8.ValidString(name) || len(name) > maxPath:
 			return fmt.Errorf("cannot share %.200q: its path is too long or not valid UTF-8", name)
+		case n.kind == kindSymlink:
+			return fmt.Errorf("cannot share %.200q, because it is a symbolic link: delete it, or copy its target", name)
 		case n.entries != nil && (old == nil || old.entries == nil):
 			_, _ = w.Write((&sharedfiles.Change{Path: name, Folder: true}).Line())
 		case n.entries == nil && now[name] != before[name]:
-			_, _ = w.Write((&sharedfiles.Change{Path: name, Size: n.size, Modified: f.stat(n).Mtim}).Line())
+			_, _ = w.Write((&sharedfiles.Change{Path: name, Size: n.size, Modified: f.time(n.mtime)}).Line())
 			for i, b := range n.blocks {
 				_, _ = w.Write(f.memory.block(b)[:min(blockSize, n.size-int64(i)*blockSize)])
 			}

@@ -44,6 +44,7 @@ const (
 	Counter     = "counter"   // prints [1,1]; higher numbers show that state has survived an attempt
 	Environ     = "environ"   // prints argc=N, its arguments and the environment, one per line
 	Files       = "files"     // prints the number of other attempts' files that it finds, also in /tmp: 0
+	Syscalls    = "syscalls"  // makes the WASI calls that its input lists, and prints their answers
 )
 
 // Names returns the names of all guests, sorted.

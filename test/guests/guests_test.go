@@ -116,6 +116,7 @@ func TestGuests_behaveAsDocumented(t *testing.T) {
 		{guest: guests.Echo, stdin: `{"a":"ü"}`, stdout: `{"a":"ü"}`},
 		{guest: guests.Echo, stdin: strings.Repeat("long", 50_000), stdout: strings.Repeat("long", 50_000)},
 		{guest: guests.Noop},
+		{guest: guests.Syscalls, stdin: "close 1", stdout: "close 1 => errno 8\n"},
 		{guest: guests.Fail, stdin: `3`, stderr: "fail: as asked\n", exit: 3},
 		{guest: guests.Fail, stdin: `{"args":[7],"kwargs":{}}`, stderr: "fail: as asked\n", exit: 7},
 		{guest: guests.Fail, stdin: `null`, stderr: "fail: as asked\n", exit: 1},
