@@ -163,11 +163,11 @@ type uploads struct {
 }
 
 // Accept implements modules.Backend.
-func (u uploads) Accept(ctx context.Context, namespace, name string, body io.Reader, owner modules.Owner) (wire.Module, error) {
+func (u uploads) Accept(ctx context.Context, namespace, name, mediaType string, body io.Reader, owner modules.Owner) (wire.Module, error) {
 	if err := u.CheckSpaceForUpload(ctx); err != nil {
 		return wire.Module{}, err
 	}
-	m, err := u.receiver.Receive(ctx, namespace, name, body, owner)
+	m, err := u.receiver.Receive(ctx, namespace, name, mediaType, body, owner)
 	if missing, ok := errors.AsType[*upload.MissingError](err); ok {
 		return m, &submit.Error{Code: wire.CodeMissingParts, Detail: missing.Error(), Missing: missing.Digests}
 	}

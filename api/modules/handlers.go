@@ -15,7 +15,7 @@ type Backend interface {
 	// Accept reads a module, validates and compiles it, and stores its bytes as a blob. The
 	// returned module has no name, version and time. For an invalid module it returns an
 	// *submit.Error with CodeInvalidModule or CodeMissingParts. An error of body passes unchanged.
-	Accept(ctx context.Context, namespace, name string, body io.Reader, owner Owner) (wire.Module, error)
+	Accept(ctx context.Context, namespace, name, mediaType string, body io.Reader, owner Owner) (wire.Module, error)
 	ModuleStopped(namespace, module string) bool
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Versions lists all versions of a document, oldest first.

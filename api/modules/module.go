@@ -14,6 +14,9 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
+// moduleTypes lists the media types of an upload.
+var moduleTypes = []string{wire.TypeWasm, wire.TypeGzip, wire.TypePython, wire.TypeJavaScript}
+
 // putModule uploads a module. It answers 201 for a new version, and 200 if the
 // newest version has the same bytes.
 func (h *Handlers) putModule(req *endpoint.Request) error {
@@ -31,11 +34,11 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	in, err := req.Upload(h.maxModule, wire.TypeWasm, wire.TypeGzip)
+	in, err := req.Upload(h.maxModule, moduleTypes...)
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}
-	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, in, Owner{h, req.Namespace})
+	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, req.Media(), in, Owner{h, req.Namespace})
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}

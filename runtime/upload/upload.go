@@ -67,10 +67,15 @@ func (e *InvalidError) Unwrap() error { return e.Err }
 // The module is validated before it is stored, because some modules would take the
 // compiler too much time or memory. If body is an io.Closer, Receive closes it as soon
 // as the module is no longer in memory.
-func (r *Receiver) Receive(ctx context.Context, namespace, name string, body io.Reader, owner Owner) (wire.Module, error) {
+func (r *Receiver) Receive(ctx context.Context, namespace, name, mediaType string, body io.Reader, owner Owner) (wire.Module, error) {
 	b, err := io.ReadAll(body)
 	if err != nil {
 		return wire.Module{}, err
+	}
+	if mediaType == wire.TypePython || mediaType == wire.TypeJavaScript {
+		if b, err = packFile(name, mediaType, b); err != nil {
+			return wire.Module{}, &InvalidError{err}
+		}
 	}
 	a := &archive{stored: map[string]*os.File{}}
 	defer a.close()

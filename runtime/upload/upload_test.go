@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // node stores nothing, and returns a manifest for each module.
@@ -57,7 +58,7 @@ func TestReceiver_checksManifests(t *testing.T) {
 		`[]`: "manifest",
 	} {
 		r := &Receiver{Blobs: node{}, Host: node{manifest}, Limits: module.Defaults()}
-		m, err := r.Receive(t.Context(), "shop", "etl", strings.NewReader(reactor), owner{})
+		m, err := r.Receive(t.Context(), "shop", "etl", wire.TypeWasm, strings.NewReader(reactor), owner{})
 		var invalid *InvalidError
 		switch {
 		case want == "" && (err != nil || len(m.Tasks) != 2 || len(m.Workflows) != 1 || m.Digest == ""):
@@ -75,7 +76,7 @@ func (fullNode) Compile(context.Context, host.Module) error { return syscall.ENO
 
 func TestReceiver_doesNotBlameTheModuleForTheNode(t *testing.T) {
 	r := &Receiver{Blobs: node{}, Host: fullNode{}, Limits: module.Defaults()}
-	_, err := r.Receive(t.Context(), "shop", "etl", strings.NewReader(reactor), owner{})
+	_, err := r.Receive(t.Context(), "shop", "etl", wire.TypeWasm, strings.NewReader(reactor), owner{})
 	var invalid *InvalidError
 	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &invalid) {
 		t.Errorf("got %T: %v", err, err)
@@ -98,13 +99,13 @@ func TestReceiver_acceptsSourceArchives(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := &Receiver{Blobs: node{}, Host: scriptNode{node{`{"abi":1,"tasks":[{"name":"price"}]}`}}, Limits: module.Defaults()}
-	m, err := r.Receive(t.Context(), "shop", "job", bytes.NewReader(b.Bytes()), owner{})
+	m, err := r.Receive(t.Context(), "shop", "job", wire.TypeGzip, bytes.NewReader(b.Bytes()), owner{})
 	if err != nil || m.Kind != "script" || m.Language != "python" || len(m.Tasks) != 1 {
 		t.Errorf("got %+v, %v", m, err)
 	}
 	r.Blobs = nil // a wrong archive is not stored
 	var invalid *InvalidError
-	if _, err := r.Receive(t.Context(), "shop", "job", bytes.NewReader(b.Bytes()[:b.Len()/2]), owner{}); !errors.As(err, &invalid) {
+	if _, err := r.Receive(t.Context(), "shop", "job", wire.TypeGzip, bytes.NewReader(b.Bytes()[:b.Len()/2]), owner{}); !errors.As(err, &invalid) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -126,7 +127,7 @@ func TestReceiver_checksThePartsOfAnArchive(t *testing.T) {
 	}{"both a file and a folder": {write([]string{"a"}, []string{"a/b"}), 0}, "is larger than": {write([]string{"c"}), 1000}} {
 		r := &Receiver{Blobs: node{}, Host: node{}, Limits: module.Limits{ModuleBytes: c.limit}}
 		stored := owner{}
-		if _, err := r.Receive(t.Context(), "shop", "etl", bytes.NewReader(c.archive), stored); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
+		if _, err := r.Receive(t.Context(), "shop", "etl", wire.TypeGzip, bytes.NewReader(c.archive), stored); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -26,14 +26,16 @@ const BriefKey = "5m"
 
 // Content types of request and response bodies.
 const (
-	TypeJSON    = "application/json"
-	TypeNDJSON  = "application/x-ndjson"
-	TypeWasm    = "application/wasm"
-	TypeGzip    = "application/gzip" // source archives
-	TypeProblem = "application/problem+json"
-	TypeBinary  = "application/octet-stream"
-	TypeYAML    = "application/yaml"
-	TypeMsgpack = "application/vnd.msgpack"
+	TypeJSON       = "application/json"
+	TypeNDJSON     = "application/x-ndjson"
+	TypeWasm       = "application/wasm"
+	TypeGzip       = "application/gzip" // source archives
+	TypePython     = "text/x-python"
+	TypeJavaScript = "text/javascript"
+	TypeProblem    = "application/problem+json"
+	TypeBinary     = "application/octet-stream"
+	TypeYAML       = "application/yaml"
+	TypeMsgpack    = "application/vnd.msgpack"
 )
 
 // Values of ?consistency=.
