@@ -59,7 +59,7 @@ COMPAREFLAGS ?=
 
 ##@ Use
 
-COMMON := demo build test format lint ci generate docs bench release clean help-all
+COMMON := demo cluster build test format lint ci generate docs bench release clean help-all
 
 .PHONY: help
 help: ## list the common targets
@@ -108,6 +108,10 @@ client: ## compile the client for TypeScript if its sources have changed
 .PHONY: demo
 demo: build ## start a node, run tasks and show their results
 	@go run ./examples/demo
+
+.PHONY: cluster
+cluster: build ## start three servers and a worker on this machine, until you press Ctrl-C
+	@tools/cluster.sh
 
 .PHONY: docs
 docs: ## build the documentation website in bin/site/
@@ -179,7 +183,7 @@ UNRACED := /test/e2e /test/chaos /examples/ /runtime/language/
 # CI also skips the command line, which has few goroutines, and packages without any in their code
 # and tests. Some of them start other programs, which are built without the race detector.
 SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state \
-	/test/conformance /test/engine /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/wording \
+	/test/conformance /test/wasi /test/engine /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/wording \
 	/packaging /runtime/source /runtime/upload /runtime/wasm /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
 	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /cluster/backup /internal/keyring
 # These packages take longest with the race detector, so they start first.
@@ -398,6 +402,12 @@ engine-wazero: ## run wazero's own tests with our patches, and the long tests of
 	@runtime/engine/prepare.sh -testdata
 	@cd bin/engine/wazero && go test -vet=off -timeout 1h . ./experimental/... ./internal/engine/... ./internal/wasm/... ./internal/integration_test/...
 	@go test ./runtime/sandbox -run 'TestGuard|FuzzEngine' -count 1 -timeout 1h -args -thorough
+
+.PHONY: wasi-tests
+wasi-tests: ## compare system calls and published WASI programs with wasmtime (needs pip); RECORD=1 records its answers
+	@python3 -m pip install --quiet --upgrade --no-deps --no-compile --target bin/wasi/python --requirement test/wasi/testdata/requirements.txt
+	@npm install --silent --ignore-scripts --no-save --force --prefix bin/wasi @esbuild/wasi-preview1@0.27.2
+	@go test ./test/wasi -count 1 -v -timeout 1h -args -packages "$(CURDIR)/bin/wasi" $(if $(RECORD),-record)
 
 .PHONY: python-packages
 python-packages: python ## install common Python packages with compiled code, and use each in a task (needs pip)

@@ -13,7 +13,7 @@ here=$PWD
 place=$(mktemp -d)
 node=
 finish() {
-	if [ -n "$node" ]; then kill "$node" 2>/dev/null || true; fi
+	if [ -n "$node" ]; then kill "$node" 2>/dev/null && wait "$node" || true; fi
 	chmod -R u+w "$place" # fetched modules are read-only
 	rm -rf "$place"
 }
@@ -38,8 +38,8 @@ free() {
 	while port=$((20000 + RANDOM % 12000)) && (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do :; done
 	echo $port
 }
-http=127.0.0.1:$(free) raft=127.0.0.1:$(free)
-export WINDROW_HTTP_ADDR=$http WINDROW_RAFT_ADDR=$raft WINDROW_SERVER=http://$http
+PORT=$(free)
+export PORT WINDROW_SERVER=http://127.0.0.1:$PORT
 
 # spent prints the processor time of all child processes so far, in
 # milliseconds.
@@ -89,7 +89,7 @@ cd "$place/windrow"
 commands() {
 	awk -v title="## $1" '/^## /{ on = $0 == title }
 		/^```/{ code = on && !code && /^```sh/; next }
-		code' README.md | sed -e "s#http://127.0.0.1:8080#http://$http#g" -e 's/  *# .*//' -e '/^$/d' -e '/^make test/d'
+		code' README.md | sed -e "s/:8080/:$PORT/; s/:8081/:$((PORT + 1))/" -e 's/  *# .*//' -e '/^$/d' -e '/^make test/d'
 }
 export PATH=$PWD/bin:$PATH
 
@@ -106,10 +106,10 @@ while IFS= read -r line; do
 	command=$whole
 	whole=
 	case $command in
-	*'windrowd &')
-		windrowd >"$place/node.log" 2>&1 &
+	'make cluster')
+		make cluster </dev/null >"$place/cluster.log" 2>&1 &
 		node=$!
-		step "$command" timeout 30 bash -c "until curl -sf http://$http/readyz >/dev/null; do kill -0 $node || exit 1; sleep 0.02; done"
+		step "$command" timeout 300 bash -c "until grep -q Ctrl-C '$place/cluster.log'; do kill -0 $node || exit 1; sleep 0.1; done"
 		;;
 	cd\ * | export\ *)
 		eval "$command"
@@ -117,7 +117,7 @@ while IFS= read -r line; do
 		;;
 	*) step "$command" bash -euo pipefail -c "$command" ;;
 	esac
-done < <(commands "Two commands" && commands "Your own task")
+done < <(commands "Two commands" && commands "Run a workflow on a cluster" && commands "Write tasks in Python")
 
 printf '\n%10s %10s\n' took worked
 printf '%s\n' "${steps[@]}"

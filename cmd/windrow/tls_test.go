@@ -163,3 +163,12 @@ func TestTLSInit_refusesWrongNodes(t *testing.T) {
 		t.Errorf("%v, %v", files, err)
 	}
 }
+
+func TestClusterInit_rejectsOneAddressForTwoNodes(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []string{"a=10.0.0.1 b=10.0.0.1", "a=db.example --worker b=DB.example.", "a=127.0.0.2 b=localhost", "a=fd00::1 b=fd00:0::1"} {
+		args := append([]string{"cluster", "init", "--dir", t.TempDir()}, strings.Fields(nodes)...)
+		invoke(t, "", args...).Want(t, cli.ExitUsage).Says(t, "a and b have the same address")
+	}
+	invoke(t, "", "cluster", "init", "--dir", t.TempDir(), "a=10.0.0.1,all.example", "b=10.0.0.2,all.example").Want(t, 0)
+}

@@ -1,10 +1,15 @@
 package e2e
 
 import (
+	"bufio"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -13,13 +18,12 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 )
 
-// TestDocs runs the commands in the README, the tutorials and the guide to the
+// TestDocs runs the commands in the tutorials and the guide to the
 // SDK, and compares the output with the documented one.
 func TestDocs(t *testing.T) {
 	checkout.NeedsMake(t)
 	t.Parallel()
 	for _, c := range []struct{ file, from, to string }{
-		{"README.md", "## Your own task", "## Two commands"},
 		{"docs/first-task.md", "# Your first task", "## Next steps"},
 		{"docs/first-workflow.md", "# Your first workflow", "## Next steps"},
 		{"docs/go.md", "## A complete example", "## Input"},
@@ -29,6 +33,51 @@ func TestDocs(t *testing.T) {
 			docs.Check(t, inprocess.Start(t), c.file, c.from, c.to)
 		})
 	}
+}
+
+// TestReadme follows the README on the nodes of make cluster. Then it runs the curl examples of the guides, which
+// use the README's module.
+func TestReadme(t *testing.T) {
+	checkout.NeedsMake(t)
+	checkout.OnlyFull(t)
+	t.Parallel()
+	port := testnode.FreePorts(t, 14)
+	url := func(node int) string { return fmt.Sprint("http://127.0.0.1:", port+node) }
+	shell := docs.NewShell(t, url(0), url(1))
+	shell.Install(testnode.Binary(t))
+	goIn(t, "../..", wasip1, "build", "-buildmode=c-shared", "-ldflags=-s -w", "-o", filepath.Join(shell.Dir, "bin/wasm/hello.wasm"), "./examples/wasm/hello")
+
+	cluster := exec.CommandContext(t.Context(), filepath.Join(checkout.Root(t), "tools/cluster.sh"))
+	cluster.Dir = shell.Dir
+	cluster.Env = slices.Concat(os.Environ(), testnode.Env(t), []string{fmt.Sprint("PORT=", port)})
+	cluster.Stderr = t.Output()
+	cluster.Cancel = func() error { return cluster.Process.Signal(syscall.SIGTERM) } // a background job ignores SIGINT
+	keyboard, inErr := cluster.StdinPipe()
+	screen, outErr := cluster.StdoutPipe()
+	if err := errors.Join(inErr, outErr, cluster.Start()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cluster.Wait() })
+	lines := bufio.NewScanner(screen)
+	expect := func(text string) {
+		for !strings.Contains(lines.Text(), text) {
+			if !lines.Scan() {
+				t.Fatalf("make cluster has ended without printing %q", text)
+			}
+		}
+	}
+
+	expect("Ctrl-C")
+	shell.Check("README.md", "## Run a workflow on a cluster", "## What you can rely on")
+	for _, guide := range []string{"modules", "tasks", "queues", "canvas", "workflows", "schedules", "backfills", "assets"} {
+		shell.Check("docs/"+guide+".md", "## Try it with curl", "\n## ")
+	}
+	fmt.Fprintln(keyboard)
+	expect("All nodes are running")
+	if err := cluster.Cancel(); err != nil {
+		t.Fatal(err)
+	}
+	expect("All nodes have stopped")
 }
 
 // TestDemo runs the same program as `make demo`.

@@ -23,20 +23,35 @@ var usedPorts atomic.Uint32
 // holding the UDP port with the same number.
 func FreeAddr(t testing.TB) string {
 	t.Helper()
+	return fmt.Sprint("127.0.0.1:", FreePorts(t, 1))
+}
+
+// FreePorts reserves consecutive loopback ports like FreeAddr, and returns the first.
+func FreePorts(t testing.TB, count int) int {
+	t.Helper()
 	for range portCount {
-		addr := fmt.Sprintf("127.0.0.1:%d", firstPort+(uint32(os.Getpid())*7919+usedPorts.Add(1))%portCount)
-		reservation, err := net.ListenPacket("udp", addr)
-		if err != nil {
-			continue
+		first := int(firstPort + (uint32(os.Getpid())*7919+usedPorts.Add(uint32(count)))%portCount)
+		reserved := 0
+		for reserved < count && reserve(t, first+reserved) {
+			reserved++
 		}
-		if isFree(addr) {
-			t.Cleanup(func() { _ = reservation.Close() })
-			return addr
+		if reserved == count {
+			return first
 		}
-		_ = reservation.Close()
 	}
 	t.Fatal("no port is free")
-	return ""
+	return 0
+}
+
+func reserve(t testing.TB, port int) bool {
+	t.Helper()
+	addr := fmt.Sprint("127.0.0.1:", port)
+	reservation, err := net.ListenPacket("udp", addr)
+	if err != nil {
+		return false
+	}
+	t.Cleanup(func() { _ = reservation.Close() })
+	return isFree(addr)
 }
 
 // isFree reports whether nobody listens on an address. It does not try to listen itself: a process that

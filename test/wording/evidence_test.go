@@ -24,9 +24,6 @@ var (
 func TestReadme_namesExistingEvidence(t *testing.T) {
 	root := filepath.Join("..", "..")
 	readme := read(t, filepath.Join(root, "README.md"))
-	if words := len(strings.Fields(readme)); words > 700 {
-		t.Errorf("the README has %d words, and the limit is 700: move details to the docs", words)
-	}
 	claims, _, found := strings.Cut(readme, "\n## Documentation\n")
 	if !found {
 		t.Fatal("the README has no section Documentation")

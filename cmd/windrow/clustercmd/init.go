@@ -72,6 +72,9 @@ options at the end of each windrowd.yaml.`,
 					return cli.Usagef("%q is not a name for a node: use up to 63 letters, digits, '-', '_' and '.', as in n1=10.0.0.1", n.name)
 				}
 			}
+			if err := checkAddresses(nodes); err != nil {
+				return err
+			}
 			plan := clusterPlan{dir: dir, nodes: nodes}
 			if err := plan.write(g.certificateTime(), time.Duration(days)*24*time.Hour); err != nil {
 				return err
@@ -87,6 +90,26 @@ options at the end of each windrowd.yaml.`,
 	f.StringVar(&dir, "dir", "windrow-cluster", "`FOLDER` for the files")
 	f.IntVar(&days, "days", 365, "number of `DAYS` for which the nodes' certificates are valid")
 	return cmd
+}
+
+// checkAddresses rejects two nodes at one address, because all nodes use the same ports. A node's address is its
+// first host. The others are only names in its certificate, which nodes can share, as behind a load balancer.
+func checkAddresses(nodes []certifiedNode) error {
+	owners := map[string]string{}
+	for _, n := range nodes {
+		address := strings.TrimSuffix(strings.ToLower(n.hosts[0]), ".")
+		if ip := net.ParseIP(address); ip.IsLoopback() {
+			address = "localhost"
+		} else if ip != nil {
+			address = ip.String()
+		}
+		if other, taken := owners[address]; taken {
+			return cli.Usagef("%s and %s have the same address, %s: give each node its own machine. "+
+				"To try a cluster on one machine, run make cluster in a clone of Windrow", other, n.name, address)
+		}
+		owners[address] = n.name
+	}
+	return nil
 }
 
 // nodeName is the form of names that windrowd accepts as --node-id.

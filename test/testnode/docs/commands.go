@@ -38,7 +38,7 @@ func Commands(page string) (script string, promised []string) {
 			}
 		case kind == "" || isCode(kind):
 			block.WriteString(line)
-		case kind == "sh" && command != "make build" && !strings.HasSuffix(command, "windrowd &"):
+		case kind == "sh" && command != "make build" && command != "make cluster" && !strings.HasSuffix(command, "windrowd &"):
 			script += line
 		}
 	}

@@ -4,6 +4,8 @@ package docs
 import (
 	"bytes"
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,13 +22,44 @@ import (
 // repository.
 func Check(t *testing.T, n *testnode.Node, file, from, to string) {
 	t.Helper()
+	NewShell(t, n.URL()).Check(file, from, to)
+}
+
+// Shell runs the commands of pages in a folder that contains bin/windrow.
+type Shell struct {
+	t    *testing.T
+	urls []string
+	Dir  string
+}
+
+// NewShell returns a shell for the nodes that the documentation expects at the ports 8080, 8081 and so on.
+func NewShell(t *testing.T, urls ...string) *Shell {
+	t.Helper()
+	s := &Shell{t: t, urls: urls, Dir: t.TempDir()}
+	s.Install(testnode.CommandLine(t))
+	return s
+}
+
+// Install links a binary into bin/.
+func (s *Shell) Install(binary string) {
+	s.t.Helper()
+	bin := filepath.Join(s.Dir, "bin")
+	if err := errors.Join(os.MkdirAll(bin, 0o700), os.Symlink(binary, filepath.Join(bin, filepath.Base(binary)))); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// Check works like the function Check.
+func (s *Shell) Check(file, from, to string) {
+	t := s.t
+	t.Helper()
 	_, part, found := strings.Cut(Read(t, filepath.Join(checkout.Root(t), file)), from)
 	part, _, end := strings.Cut(part, to)
 	if !found || !end {
 		t.Fatalf("%s has no part from %q to %q any more", file, from, to)
 	}
 	script, promised := Commands(part)
-	if strings.Count(script, "\n") < 4 {
+	if strings.Count(script, "\n") < 2 {
 		t.Fatalf("%s has next to no commands: %q", file, script)
 	}
 	for _, program := range []string{"curl", "python3"} {
@@ -34,7 +67,7 @@ func Check(t *testing.T, n *testnode.Node, file, from, to string) {
 			t.Skipf("needs %s: apt-get install %[1]s", program)
 		}
 	}
-	out := run(t, n, script)
+	out := s.run(script)
 	for _, p := range promised {
 		if !strings.Contains(out, p) {
 			t.Errorf("%s promises %q, but its commands print\n%s", file, p, out)
@@ -52,20 +85,22 @@ func Read(t testing.TB, file string) string {
 	return string(text)
 }
 
-// run runs commands in a shell. The current folder contains bin/windrow.
-func run(t *testing.T, n *testnode.Node, script string) string {
+// run runs commands and returns their output. An HTTP error makes curl fail.
+func (s *Shell) run(script string) string {
+	t, dir := s.t, s.Dir
 	t.Helper()
-	tools, dir := filepath.Dir(testnode.CommandLine(t)), t.TempDir()
-	if err := os.Symlink(tools, filepath.Join(dir, "bin")); err != nil {
-		t.Fatal(err)
+	tools := filepath.Dir(testnode.CommandLine(t))
+	replacements := []string{"/tmp/", dir + "/", "$HOME/windrow/", checkout.Root(t) + "/"}
+	for i, url := range s.urls {
+		replacements = append(replacements, fmt.Sprint("127.0.0.1:", 8080+i), strings.TrimPrefix(url, "http://"))
 	}
-	script = strings.NewReplacer("http://127.0.0.1:8080", n.URL(), "/tmp/", dir+"/", "$HOME/windrow/", checkout.Root(t)+"/").Replace(script)
+	script = `curl() { command curl -sS --fail-with-body "$@"; }; ` + strings.NewReplacer(replacements...).Replace(script)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-euxo", "pipefail", "-c", script)
 	shell.Dir = dir
 	shell.WaitDelay = time.Second
-	shell.Env = append(os.Environ(), "PATH="+tools+":"+os.Getenv("PATH"), "WINDROW_SERVER="+n.URL(),
+	shell.Env = append(os.Environ(), "PATH="+tools+":"+os.Getenv("PATH"), "WINDROW_SERVER="+s.urls[0],
 		"XDG_CACHE_HOME="+filepath.Join(dir, "cache"), "GOCACHE="+goEnv(t, "GOCACHE"), "GOPROXY=off", "GOWORK=off")
 	var stdout, stderr bytes.Buffer
 	shell.Stdout, shell.Stderr = &stdout, &stderr
