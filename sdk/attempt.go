@@ -77,6 +77,9 @@ func (c *Client) send(ctx context.Context, r *request) (*answer, error) {
 			if done, a, err := c.classifyAttempt(ctx, r, &h, a, err); done {
 				return a, err
 			}
+			if r.once && h.unknown {
+				return nil, &UnreachableError{Servers: c.Servers(), Unknown: true, Err: h.last}
+			}
 			if a != nil && !HasCode(h.last, wire.CodeNoLeader) {
 				// Retry-After counts whole seconds, but an election takes less
 				// than one.

@@ -59,7 +59,10 @@ func (s *BackupService) UploadBlob(ctx context.Context, digest string, blob []by
 
 // Restore replaces all data of the cluster by a backup whose blobs are
 // uploaded. The tokens of the backup are valid afterwards.
+//
+// If the outcome is unknown, Restore returns an [UnreachableError] instead of retrying, because a
+// second restore would delete the work that the cluster has accepted since the first.
 func (s *BackupService) Restore(ctx context.Context, restore wire.Restore) error {
-	_, err := s.client.do(ctx, &request{method: http.MethodPost, path: "/restore", body: jsonBody(restore), slow: true}, nil)
+	_, err := s.client.do(ctx, &request{method: http.MethodPost, path: "/restore", body: jsonBody(restore), slow: true, once: true}, nil)
 	return err
 }

@@ -245,6 +245,15 @@ func TestUnknownOutcomeIsSaid(t *testing.T) {
 	}
 }
 
+func TestRestore_isNotRepeatedAfterAnUnknownOutcome(t *testing.T) {
+	s := newScript(t, problem(504, wire.CodeUnknownOutcome))
+	c := newClient(t, windrow.Config{Servers: []string{s.URL}})
+	err := c.Backups.Restore(t.Context(), wire.Restore{Replace: true})
+	if e, ok := errors.AsType[*windrow.UnreachableError](err); !ok || !e.Unknown || len(s.requests()) != 1 {
+		t.Errorf("%d requests, and %v", len(s.requests()), err)
+	}
+}
+
 func TestCallerEndsTheRequest(t *testing.T) {
 	arrived := make(chan struct{})
 	s := newScript(t, func(_ http.ResponseWriter, r *http.Request) { arrived <- struct{}{}; <-r.Context().Done() })

@@ -36,6 +36,8 @@ type request struct {
 	wait time.Duration
 	// slow removes the time limit of an attempt, for uploads.
 	slow bool
+	// once forbids another attempt after one that may have been carried out.
+	once bool
 	// stream leaves the response body open for the caller. The time limit then
 	// covers the header only.
 	stream bool
