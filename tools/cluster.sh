@@ -33,7 +33,7 @@ start_missing() {
 
 ready() (
 	exec 3<>"/dev/tcp/127.0.0.1/$((port + $1))" || exit
-	printf 'GET /readyz HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n' >&3
+	printf 'GET /readyz HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n' >&3
 	read -r _ status _ <&3 && [ "$status" = 200 ]
 ) 2>/dev/null
 
