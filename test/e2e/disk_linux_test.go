@@ -95,32 +95,34 @@ func TestPowerLoss(t *testing.T) {
 	n := d.Node()
 	n.Start()
 	testnode.Push(t, n.Client(), guests.Echo)
-	cuts := size(3, 50)
-	l := testnode.NewLoad(t, 16, size(1500, 50_000), func(int) *windrow.Client { return n.Client() })
+	l := testnode.NewLoad(t, 16, size(1500, 20_000), func(int) *windrow.Client { return n.Client() })
 	l.Start()
-	for cut, at := range moments(l.Total*3/4, cuts) {
+	// The disks are checked afterwards. Otherwise the load would end during the first checks, and later cuts would hit an idle node.
+	type powerCut struct {
+		acked map[string]int
+		disk  *testnode.Disk
+	}
+	var cuts []powerCut
+	for _, at := range moments(l.Total*3/4, size(3, 50)) {
 		l.WaitAcked(at)
 		acked := l.IDs()
 		n.Pause() // so that the copy is consistent
-		after := d.CutPower()
+		cuts = append(cuts, powerCut{acked, d.CutPower()})
 		n.Resume()
-		again := after.Node()
-		again.Start()
-		cl := again.Client()
-		for id, number := range acked {
-			task, err := cl.Tasks.Get(context.Background(), id)
-			if err != nil || string(task.Input) != fmt.Sprintf(`{"n":%d}`, number) {
-				t.Fatalf("cut %d: of %d acknowledged tasks number %d is %+v, %v", cut, len(acked), number, task, err)
-			}
-		}
-		for id := range acked {
-			if task, err := cl.Tasks.Wait(context.Background(), id); err != nil || task.State != "success" {
-				t.Fatalf("cut %d: %+v, %v", cut, task, err)
-			}
-		}
-		t.Logf("cut %d: %d acknowledged tasks are there, and ended", cut, len(acked))
-		again.Kill()
 	}
 	l.Wait()
 	l.Check(n.Client())
+	for i, cut := range cuts {
+		again := cut.disk.Node()
+		again.Start()
+		cl := again.Client()
+		for id, number := range cut.acked {
+			task, err := cl.Tasks.Wait(context.Background(), id)
+			if err != nil || task.State != "success" || string(task.Input) != fmt.Sprintf(`{"n":%d}`, number) {
+				t.Fatalf("cut %d: of %d acknowledged tasks number %d is %+v, %v", i, len(cut.acked), number, task, err)
+			}
+		}
+		t.Logf("cut %d: %d acknowledged tasks are there, and ended", i, len(cut.acked))
+		again.Kill()
+	}
 }
