@@ -164,6 +164,10 @@ long: python page ## run the long forms of all end-to-end tests (hours)
 kills: python page ## run the long forms of the tests that kill and stop processes
 	@$(LONG) -run 'Kill|TestDeadWorker|TestStoppedWorker|TestReplacedDisk' ./test/e2e
 
+.PHONY: large-file
+large-file: python page ## send a file of 200 MiB through a cluster, and check the memory of its nodes
+	@$(LONG) -run TestCallFiles_areStreamed ./test/e2e
+
 .PHONY: partitions
 partitions: python page ## run the long forms of the tests that cut the network (needs root)
 	@$(LONG) -run TestPartitioned ./test/e2e

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gofiber/fiber/v2"
+
 	"github.com/windrow-dev/windrow/api/assets"
 	"github.com/windrow-dev/windrow/api/backups"
 	"github.com/windrow-dev/windrow/api/endpoint"
@@ -80,8 +81,8 @@ func (s *Server) registerEndpoints() {
 		e := &all[i]
 		do := s.service.Serve(e)
 		if e.Method == fiber.MethodGet {
-			s.app.Head(e.Path, do) // the clients of net/http and curl -I send HEAD requests
+			s.app.Head(e.Route(), do) // the clients of net/http and curl -I send HEAD requests
 		}
-		s.app.Add(e.Method, e.Path, do)
+		s.app.Add(e.Method, e.Route(), do)
 	}
 }

@@ -41,10 +41,10 @@ func TestLoopbackEdge(t *testing.T) {
 	for _, h := range []string{"Origin: https://evil.example", "Origin: null", "Origin: http://127.0.0.1:1", "Origin: http://localhost.evil.example",
 		"Sec-Fetch-Site: cross-site", "Sec-Fetch-Site: same-site"} {
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, h).problem(403, "forbidden_origin")
+		b.do("POST", "/v1/tasks", "--x--", h, "Content-Type: multipart/form-data; boundary=x").problem(403, "forbidden_origin")
 		b.do("GET", "/v1/queues", "", h).problem(403, "forbidden_origin")
 	}
-	for _, h := range []string{"Content-Type: text/plain", "Content-Type: application/x-www-form-urlencoded", "Content-Type: multipart/form-data; boundary=x",
-		"Content-Type: "} {
+	for _, h := range []string{"Content-Type: text/plain", "Content-Type: application/x-www-form-urlencoded", "Content-Type: "} {
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, h).problem(415, "unsupported_media_type")
 	}
 	b.do("POST", "/v1/tasks", `{"task":"etl.load"}`, "Content-Type: Application/JSON; charset=utf-8").ok(202, nil)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/reference"
@@ -70,7 +71,7 @@ func TestNothingUndocumented(t *testing.T) {
 	var served, documented, ids []string
 	for _, stack := range b.srv.App().Stack() {
 		for _, r := range stack {
-			path := reference.Path(r.Path)
+			path := reference.Path(strings.Replace(r.Path, "/+", "/:name", 1)) // see endpoint.NestedName
 			if r.Method != fiber.MethodHead && !middleware(r) {
 				served = append(served, strings.ToLower(r.Method)+" "+path)
 			}

@@ -112,6 +112,7 @@ func New(cfg Config) (*Server, error) {
 	s.service = &endpoint.Service{Backend: s.backends.State, Log: s.log, Memory: s.submitter.Memory, Uploads: endpoint.NewUploadSlots(cfg.Limits.Uploads),
 		Timeouts: cfg.Timeouts, Running: s.running, Auth: cfg.Auth, Audit: endpoint.NewAudit(s.backends.State, cfg.Auth, s.log),
 		SessionCookie: cfg.SignIn.SessionCookie(), Tracer: cfg.Tracer, TraceURL: cfg.TraceURL}
+	maxForm := cfg.Submitter.Limits().Value + cfg.Submitter.Limits().Files + endpoint.FormOverhead
 	s.app = fiber.New(fiber.Config{
 		Immutable:                    true,
 		StrictRouting:                true,
@@ -119,7 +120,7 @@ func New(cfg Config) (*Server, error) {
 		StreamRequestBody:            true,
 		DisablePreParseMultipartForm: true,
 		DisableStartupMessage:        true,
-		BodyLimit:                    int(max(cfg.Limits.Module, cfg.Submitter.Limits().Value, cfg.Limits.Batch)) + 1<<20,
+		BodyLimit:                    int(max(cfg.Limits.Module, maxForm, cfg.Limits.Batch)) + 1<<20,
 		Concurrency:                  2*cfg.Limits.Connections + 4096, // conns enforces the limit; closing connections need room, too
 		ReadBufferSize:               endpoint.HeaderLimit,
 		ReadTimeout:                  cfg.Timeouts.Header,

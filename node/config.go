@@ -44,6 +44,7 @@ type Config struct {
 	ModuleLimits    int
 	MaxMemory       int64
 	MaxValue        int64
+	MaxFiles        int64
 	MaxLog          int64
 	LogLevel        string
 	LogFormat       string

@@ -349,7 +349,7 @@ func (n *Node) openBlobs(context.Context) error {
 }
 
 // maxBlob returns the size of the largest blob in bytes.
-func (c *Config) maxBlob() int64 { return max(c.MaxModule, c.MaxValue, wire.RestorePart) }
+func (c *Config) maxBlob() int64 { return max(c.MaxModule, c.MaxValue, c.MaxFiles, wire.RestorePart) }
 
 // sweepBlobs regularly deletes blobs without references. A worker node deletes those that it has not
 // used for a while: the servers still have them, and running attempts have loaded theirs.

@@ -14,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/store"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/node/backups"
+	"github.com/windrow-dev/windrow/node/blobs"
 	"github.com/windrow-dev/windrow/node/guard"
 	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/keys"
@@ -47,8 +48,10 @@ func (n *Node) openReplica(context.Context) (err error) {
 	n.server = server.New(server.Config{
 		ID: n.folder.NodeID(), Replica: n.replica, Blobs: n.blobs, Net: n.net, Disk: n.disk, Guarded: n.cfg.Auth != "off", Log: n.log,
 	})
-	limits := submit.Limits{Value: n.cfg.MaxValue, Memory: n.cfg.MaxMemory, TaskTimeout: n.cfg.MaxTimeout}
-	n.submitter = submit.New(submit.Config{Cluster: n.server, Log: n.log, Builtin: n.installBuiltin, Limits: limits})
+	limits := submit.Limits{Value: n.cfg.MaxValue, Files: n.cfg.MaxFiles, Memory: n.cfg.MaxMemory, TaskTimeout: n.cfg.MaxTimeout}
+	uploads := blobs.Uploads{Net: n.net, Others: n.otherServers}
+	n.submitter = submit.New(submit.Config{Cluster: n.server, Log: n.log, Builtin: n.installBuiltin, Limits: limits, UploadedElsewhere: uploads.Elsewhere})
+	uploads.Serve(n.submitter.UploadQuota.Has)
 	n.scopes = workerscope.New(n.server, n.submitter.UploadQuota, n.otherServers)
 	n.net.Serve(peer.ToWorkers, transfer.Kind) // a worker node serves no blobs, because it cannot tell who may read them
 	n.net.Handle(transfer.Kind, func(ctx context.Context, s peer.Stream) {

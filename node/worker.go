@@ -46,6 +46,7 @@ func (n *Node) openWorker(ctx context.Context) error {
 		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), Queues: n.cfg.Queues, Namespaces: namespaces,
 		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.concurrency(), MaxConcurrency: limit, Leader: leader, Host: n.host,
 		Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, HostCalls: n.hostCalls, Streams: n.hostCalls,
+		Files: blobs.Values{Store: n.blobs}, MaxFiles: n.cfg.MaxFiles,
 		Logs: n.live, MaxLog: n.cfg.MaxLog, MaxResult: n.cfg.MaxValue, Logger: n.log, Tracer: n.tracer, Waiting: waiting,
 	})
 	ctx, cancel := context.WithCancel(ctx)

@@ -209,3 +209,6 @@ func (id ID) IsAlias() bool { return id[6]>>4 == aliasVersion && id[8]>>6 == 2 }
 
 // IsTask reports whether an id can be that of a task or run. A UUID that a client chose may not.
 func (id ID) IsTask() bool { return id[6]>>4 == 7 }
+
+// UnixNano returns the time at which the id was created, to the millisecond.
+func (id ID) UnixNano() int64 { return int64(binary.BigEndian.Uint64(id[:8])>>16) * 1e6 }

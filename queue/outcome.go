@@ -33,15 +33,16 @@ type Outcome struct {
 	// State lists the changes of the key-value state that take effect if the attempt is
 	// OK.
 	State []StateChange
-	// Files is the digest of the attempt's changes of the files that its run shares. They
+	// Layer is the digest of the attempt's changes of the files that its run shares. They
 	// count if it is OK.
-	Files string
+	Layer string
 	// Record is set if the task's function waits, and continues from it. The record of a failed
 	// attempt is only for a replay.
 	Record *OpaqueRecord
 	// Started and Finished are Unix nanoseconds of the worker's clock. They are
 	// shown to people and never used for decisions.
 	Started, Finished int64
+	Artifacts         Artifacts
 }
 
 // FinishDecoding derives OK, so that no decoded outcome fails without an error.
@@ -103,7 +104,7 @@ func (e *Error) FinishDecoding() error {
 
 // Error types of an attempt.
 const (
-	ErrExitCode       = "exit_code"            // a command ended with a code other than 0
+	ErrExitCode       = "exit_code"            // a command ended with a code that does not mean success
 	ErrTrap           = "trap"                 // unreachable, division by zero, out of bounds …
 	ErrDiverged       = "diverged"             // a function cannot continue from its record
 	ErrTimeout        = "timeout"              // ended at its deadline
@@ -251,6 +252,10 @@ func (o *Outcome) Fail(e *Error) {
 	o.Error = e
 	o.Result = nil
 	o.Blob = ""
+	o.Artifacts.Files = nil
+	if o.Artifacts.Stdout.NeedsResult() {
+		o.Artifacts.DropStdout()
+	}
 	o.Children = nil
 	o.Defer = nil
 	o.State = nil

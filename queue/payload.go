@@ -3,7 +3,9 @@ package queue
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -39,14 +41,33 @@ type Payload struct {
 	// attempt. ResumeBlob is its digest if it is larger than MaxInline.
 	Resume     []byte
 	ResumeBlob string
-	// SharesFiles is set if the task's run shares files. Files then lists the digests of their layers,
-	// oldest first. Like Resume, both are never stored.
-	SharesFiles bool
-	Files       []string
+	// Shared is set if the task's run shares files. Like Resume, it is never stored.
+	Shared *SharedFiles
 	// Record is the encoded OpaqueRecord from which the function continues, or nil. It is stored elsewhere.
 	Record []byte
 	// Overrides names the options that the call has set itself. A manual retry keeps them, whatever the defaults are by then.
 	Overrides []string
+	Files     []byte // JSON object with the digest for each name, or nil
+	Outputs   []byte // JSON list of names and patterns, or nil
+	Env       []byte // JSON object of strings, or nil
+	// ExitCodes has one byte for each exit code that means success. nil stands for 0.
+	ExitCodes []byte
+}
+
+// UsesFiles reports whether the call has files or outputs.
+func (p *Payload) UsesFiles() bool { return p.Files != nil || p.Outputs != nil }
+
+// CommandOption returns the name of an option that is set and that only commands support, or "". output is that option of the call.
+func (p *Payload) CommandOption(output string) string {
+	switch {
+	case p.Env != nil:
+		return "env"
+	case p.ExitCodes != nil:
+		return "exit_codes"
+	case output == OutputFile.String():
+		return "output"
+	}
+	return ""
 }
 
 // UnknownValue stands for an argument that is too expensive to read, or that does not exist yet.
@@ -60,19 +81,20 @@ func DecodePayload(b []byte) (Payload, error) { return codec.Decode[Payload](b) 
 
 // MayRedact reports whether a record can contain an encoded payload with Redact.
 func MayRedact(record []byte) bool {
-	return bytes.Contains(record, []byte(`["arg`)) || bytes.Contains(record, []byte(`["kwargs`)) || bytes.Contains(record, []byte(`["input`))
+	starts := []string{`["arg`, `["kwargs`, `["input`, `["env`}
+	return slices.ContainsFunc(starts, func(start string) bool { return bytes.Contains(record, []byte(start)) })
 }
 
-// WithFiles sets Files in an encoded payload. It returns a damaged one unchanged.
-func WithFiles(payload []byte, layers []string) []byte {
-	if layers == nil {
+// WithSharedFiles sets Shared in an encoded payload. It returns a damaged one unchanged.
+func WithSharedFiles(payload []byte, shared *SharedFiles) []byte {
+	if shared == nil {
 		return payload
 	}
 	p, err := DecodePayload(payload)
 	if err != nil {
 		return payload
 	}
-	p.SharesFiles, p.Files = true, layers
+	p.Shared = shared
 	return p.Append(nil)
 }
 
@@ -175,4 +197,56 @@ func ParseArgv(b []byte) ([]string, error) {
 		return nil, fmt.Errorf("%w: argv: %w", codec.ErrDamaged, err)
 	}
 	return argv, nil
+}
+
+// MaxEnvBytes is the limit for the names and values of a command's environment variables together.
+const MaxEnvBytes = 32 << 10
+
+// CheckEnv returns an error if a call cannot set these environment variables. The error never contains a value.
+func CheckEnv(env map[string]string) error {
+	size := 0
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		switch {
+		case name == "" || strings.ContainsAny(name, "=\x00"):
+			return errors.New(`the name of a variable must not be empty, or contain "=" or a NUL byte`)
+		case strings.HasPrefix(name, "WINDROW_"):
+			return fmt.Errorf("%.80q is reserved: use a name that does not start with WINDROW_", name)
+		case strings.Contains(env[name], "\x00"):
+			return fmt.Errorf("the value of %.80q contains a NUL byte: pass binary data as a file", name)
+		}
+		size += len(name) + len(env[name]) + 2
+	}
+	if size > MaxEnvBytes {
+		return fmt.Errorf("has %d bytes; the limit is %d KiB: pass long values as files", size, MaxEnvBytes>>10)
+	}
+	return nil
+}
+
+// ParseEnv decodes Payload.Env.
+func ParseEnv(b []byte) (map[string]string, error) {
+	if b == nil {
+		return nil, nil //nolint:nilnil // a nil map is empty
+	}
+	var env map[string]string
+	if err := json.Unmarshal(b, &env); err != nil {
+		return nil, fmt.Errorf("%w: env: %w", codec.ErrDamaged, err)
+	}
+	return env, nil
+}
+
+// EncodeExitCodes checks the exit codes that mean success, and returns them as in Payload.ExitCodes.
+func EncodeExitCodes(codes []int) (encoded []byte, err error) {
+	if codes == nil || slices.Equal(codes, []int{0}) {
+		return nil, nil
+	}
+	if len(codes) == 0 {
+		return nil, errors.New("is empty, so the task could never succeed: list at least one code")
+	}
+	for _, code := range codes {
+		if code < 0 || code > 255 {
+			return nil, fmt.Errorf("%d is not an exit code: use 0 to 255", code)
+		}
+		encoded = append(encoded, byte(code))
+	}
+	return encoded, nil
 }

@@ -61,7 +61,12 @@ const (
 	MaxRequests = CommandSize
 	// MaxOutcome is the limit for the outcome of an attempt, as computed by
 	// Outcome.Size.
-	MaxOutcome = MaxInline + LogTail + MaxProgress + MaxError + MaxRequests + MaxInline/2 + MaxInlineRecord + MaxRecordDigests
+	MaxOutcome = MaxInline + LogTail + MaxProgress + MaxError + MaxRequests + MaxInline/2 + MaxInlineRecord + MaxRecordDigests + maxArtifacts
+	// MaxInlineStdout is the limit for a stdout that is stored in the record of its task.
+	MaxInlineStdout = 1 << 10
+	// MaxFileName is the limit for the name of a file, with its folders.
+	MaxFileName  = 255
+	maxArtifacts = MaxInlineStdout + MaxFiles*(MaxFileName+96)
 	// ReportSize is the size at which a worker's report is full.
 	ReportSize = EntrySize
 )
@@ -74,17 +79,23 @@ const (
 	// MaxAttempts is the number of stored attempts of a task. Older ones are
 	// deleted.
 	MaxAttempts = 100
-	// MaxTaskBlobs is the limit of blobs that an unfinished task references.
-	// They are the task's arguments, and the arguments, result and log of each
-	// stored attempt.
-	MaxTaskBlobs = 1 + 3*MaxAttempts
+	// MaxFiles is the limit for the files of a call or a run, and for the outputs of a task.
+	MaxFiles = 256
+	// MaxMapFiles is the limit for the different files that the items of a map read, and for their outputs in an expression.
+	MaxMapFiles = 2000
+	// MaxCallBlobs is the limit of blobs that a call references: its arguments and its files.
+	MaxCallBlobs = 1 + MaxFiles
+	// MaxTaskBlobs is the limit of blobs that an unfinished task references. They are those of its call, the arguments,
+	// result, stdout and log of each stored attempt, and the files and outputs of the last one.
+	MaxTaskBlobs = MaxCallBlobs + 4*MaxAttempts + 2*MaxFiles
 	// MaxFileLayers is the number of attempts that can change the shared files of one run.
 	MaxFileLayers = 1000
 )
 
 // Size returns an upper bound for the size of an outcome in a command.
 func (o *Outcome) Size() int {
-	n := outcomeOverhead + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Files) + len(o.Progress) + 5*len(o.Skip)
+	n := outcomeOverhead + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Layer) + len(o.Progress) + 5*len(o.Skip)
+	n += o.Artifacts.size()
 	for i := range o.Children {
 		n += 32 + len(o.Children[i].Canvas)
 	}

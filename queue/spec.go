@@ -53,15 +53,17 @@ type Output uint8
 
 // Kinds of output. OutputAuto accepts one JSON text, and returns other UTF-8
 // text as a string. OutputJSON requires JSON. OutputText always returns a
-// string. OutputBase64 encodes any bytes as a base64 string.
+// string. OutputBase64 encodes any bytes as a base64 string. With OutputFile,
+// the result is null, and stdout can have any bytes.
 const (
 	OutputAuto Output = iota
 	OutputJSON
 	OutputText
 	OutputBase64
+	OutputFile
 )
 
-var outputNames = [...]string{"auto", "json", "text", "base64"}
+var outputNames = [...]string{"auto", "json", "text", "base64", "file"}
 
 // String returns the name that users write.
 func (o Output) String() string { return outputNames[min(int(o), len(outputNames)-1)] }

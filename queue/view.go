@@ -86,9 +86,10 @@ type Attempt struct {
 // Detail is a task with everything that is stored for it.
 type Detail struct {
 	View
-	Payload  Payload
-	Result   []byte // inline result as JSON, or nil
-	Attempts []Attempt
+	Payload   Payload
+	Result    []byte // inline result as JSON, or nil
+	Attempts  []Attempt
+	Artifacts Artifacts
 }
 
 // Range is a range of N tasks with consecutive ids.

@@ -24,6 +24,7 @@ type Client struct {
 	Auth        *AuthService
 	Backfills   *BackfillService
 	Backups     *BackupService
+	Blobs       *BlobService
 	Cluster     *ClusterService
 	Connections *ConnectionService
 	Modules     *ModuleService
@@ -83,6 +84,7 @@ func newClient(shared *connection, namespace string) *Client {
 	c.Auth = &AuthService{c}
 	c.Backfills = &BackfillService{c}
 	c.Backups = &BackupService{c}
+	c.Blobs = &BlobService{c}
 	c.Cluster = &ClusterService{c}
 	c.Connections = &ConnectionService{c}
 	c.Modules = &ModuleService{c}

@@ -197,22 +197,14 @@ func (s *RunService) Workflow(ctx context.Context, run string) (*wire.Workflow, 
 	return exchange[wire.Workflow](ctx, s.client, http.MethodGet, "/runs/"+escape(run)+"/workflow", nil)
 }
 
-// Files lists the files that the nodes of a workflow run share.
+// Files lists the files with which a workflow run was started, and those that its steps share.
 func (s *RunService) Files(ctx context.Context, run string) (*wire.RunFiles, error) {
 	return exchange[wire.RunFiles](ctx, s.client, http.MethodGet, "/runs/"+escape(run)+"/files", nil)
 }
 
 // DownloadFile writes the content of a file that [RunService.Files] lists.
 func (s *RunService) DownloadFile(ctx context.Context, run, path string, w io.Writer) error {
-	a, err := s.client.send(ctx, &request{
-		method: http.MethodGet, path: "/runs/" + escape(run) + "/file", query: url.Values{"path": {path}}, accept: wire.TypeBinary, stream: true,
-	})
-	if err != nil {
-		return err
-	}
-	defer a.stream.Close()
-	_, err = io.Copy(w, a.stream)
-	return err
+	return s.client.download(ctx, "/runs/"+escape(run)+"/file", url.Values{"path": {path}}, w)
 }
 
 // States returns the state of every node of a workflow run, without a limit

@@ -15,6 +15,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -90,6 +91,11 @@ func (req *Request) Decode(v any) error {
 	if err != nil {
 		return err
 	}
+	return req.DecodeBody(body, v, nil)
+}
+
+// DecodeBody works like Decode for a body that has been read, and frees it later. The idempotency key also covers extra.
+func (req *Request) DecodeBody(body Body, v any, extra []byte) error {
 	req.decoded = body // v needs its memory until the request ends or waits
 	if err := req.decoded.Reserve(queue.DecodedSize * int64(len(body.Bytes))); err != nil {
 		return err
@@ -99,7 +105,7 @@ func (req *Request) Decode(v any) error {
 			return err
 		}
 	}
-	return req.Start(keyIn(v), body.Bytes)
+	return req.Start(keyIn(v), extra, body.Bytes)
 }
 
 // keyIn returns the idempotency key of a body that can have one.
@@ -141,7 +147,7 @@ func (req *Request) Media() string {
 }
 
 // checkType refuses a body of another content type than the given ones. Pages of other
-// sites can send forms and text without permission, but none of these.
+// sites can send forms and text without permission, so the origin of requests is checked, too.
 func (req *Request) checkType(types ...string) error {
 	if slices.Contains(types, req.Media()) {
 		return nil

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -39,6 +40,7 @@ const (
 	Frequent                      // brings work, so the audit log counts most of its requests
 	Filters                       // belongs to no namespace, and the handler hides what Sees refuses
 	Audited                       // is in the audit log, although it changes nothing
+	NestedName                    // the last parameter of the path can contain slashes; the handler reads it as "+"
 )
 
 // Content is a body of one or several content types.
@@ -47,6 +49,7 @@ type Content struct {
 	JSON     reflect.Type // type of a JSON body, or of a line of NDJSON
 	Event    reflect.Type // type of the data of a server-sent event
 	List     bool         // the JSON body is a list of this type
+	FormPart string       // name of the part with the JSON, if the body can be a form with files
 	Optional bool
 	Example  any
 }
@@ -72,6 +75,13 @@ func (c *Content) AsOptional() *Content { c.Optional = true; return c }
 // OrMsgpack also accepts the body as MessagePack.
 func (c *Content) OrMsgpack() *Content { c.Types = WithMsgpack(c.Types...); return c }
 
+// OrForm also accepts the body as a part of a form, whose other parts are files.
+func (c *Content) OrForm(part string) *Content {
+	c.Types = append(slices.Clip(c.Types), wire.TypeForm)
+	c.FormPart = part
+	return c
+}
+
 // WithExample adds an example to the documentation.
 func (c *Content) WithExample(example any) *Content { c.Example = example; return c }
 
@@ -87,6 +97,14 @@ func Replies(status int, about string, body *Content) []Reply { return []Reply{{
 // Freshness lists the query parameters with which a client chooses how new the
 // state must be.
 var Freshness = []string{"min_index", "consistency"}
+
+// Route returns the path for the router.
+func (e *Endpoint) Route() string {
+	if e.has(NestedName) {
+		return e.Path[:strings.LastIndexByte(e.Path, ':')] + "+"
+	}
+	return e.Path
+}
 
 func (e *Endpoint) has(t Trait) bool { return e.Traits&t != 0 }
 

@@ -126,7 +126,7 @@ func ofFiber(e *fiber.Error) *submit.Error {
 	case fiber.StatusMethodNotAllowed:
 		return submit.Refuse(wire.CodeMethodNotAllowed, "the Allow header lists the methods of this endpoint")
 	case fiber.StatusRequestEntityTooLarge:
-		return submit.Refuse(wire.CodeTooLarge, "the body is larger than any endpoint accepts")
+		return submit.Refuse(wire.CodeTooLarge, "the body is larger than any endpoint accepts: send less, or raise --max-files, --max-value or --max-module")
 	case fiber.StatusRequestHeaderFieldsTooLarge:
 		return submit.Refuse(wire.CodeHeaderTooLarge, "the request line and headers are too large: the limit is %d bytes", HeaderLimit)
 	case fiber.StatusRequestTimeout, fiber.StatusBadGateway:

@@ -73,9 +73,15 @@ func pathOf(e *Endpoint) path {
 
 func (req *Request) release() {
 	req.decoded.Free()
-	for i := len(req.releases) - 1; i >= 0; i-- {
+	req.releaseSince(0)
+}
+
+// releaseSince runs and removes all releases after the first n.
+func (req *Request) releaseSince(n int) {
+	for i := len(req.releases) - 1; i >= n; i-- {
 		req.releases[i]()
 	}
+	req.releases = req.releases[:n]
 }
 
 // fill sets the fields that the endpoint declares.

@@ -57,7 +57,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 func (h *Handlers) BlobEndpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "PUT", Path: "/v1/blobs/:digest", Do: h.putBlob, Tag: "blobs", Needs: auth.Submit, Summary: "Upload a blob",
-			About:  "Deleted after one hour if nothing references it.",
+			About:  "Calls and runs can name it in files. It is deleted after one hour if nothing references it.",
 			Traits: endpoint.Frequent | endpoint.Writes | endpoint.Namespaced, Body: endpoint.Raw(wire.TypeBinary, wire.TypeJSON, wire.TypeWasm),
 			Replies: endpoint.Replies(201, "A majority of servers has stored it.", endpoint.Of[wire.Blob]()), Codes: []string{wire.CodeDigestMismatch, wire.CodeQuota}},
 		{Method: "GET", Path: "/v1/blobs/:digest", Do: h.getBlob, Tag: "blobs", Needs: auth.Read, Summary: "Download a blob",

@@ -184,6 +184,9 @@ func (c *content) media(schemas *openapi.Schemas) (openapi.Members[*openapi.Medi
 				return nil, err
 			}
 			switch {
+			case t == wire.TypeForm:
+				file := &openapi.Schema{Type: "string", Description: "The content of the file with this name."}
+				m.Schema = &openapi.Schema{Type: "object", Properties: openapi.Members[*openapi.Schema]{{Name: c.FormPart, Value: s}}, Additional: file}
 			case c.List && t != wire.TypeJSON && !slices.Contains(endpoint.MsgpackTypes, t):
 				m.Schema, m.LineType = &openapi.Schema{Type: "string"}, s
 			case c.List:

@@ -153,6 +153,8 @@ func nameParameters() map[string]*openapi.Parameter {
 		"Name.connections": named("path", "name", "The name of the connection.", text(patternLine, "github")),
 		"Name.key": named("path", "key", "The key. Encode / as %2F.",
 			&openapi.Schema{Type: "string", MinLength: 1, MaxLength: queue.MaxStateKey, Examples: []any{"cursor"}}),
+		"Name.files": named("path", "name", "The name of the file below /tmp. It can contain slashes.",
+			&openapi.Schema{Type: "string", MinLength: 1, MaxLength: queue.MaxFileName, Examples: []any{"out.png"}}),
 		"Name.pools": named("path", "name", "The name of the pool.", text(patternLine, "database")),
 	}
 }

@@ -79,7 +79,7 @@ func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.AnyNode | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The steps by state.", endpoint.Of[wire.RunStates]()), Codes: []string{wire.CodeNotFound, wire.CodeConflict}},
 		{Method: "GET", Path: "/v1/runs/:id/files", Do: h.listFiles, Tag: "runs", Needs: auth.Read, Summary: "List the files of a workflow run",
-			About:  "The steps of a run share their files if its workflow has share_files.",
+			About:  "These are the files with which it was started and, if its workflow has share_files, those that its steps have written.",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The files.", endpoint.Of[wire.RunFiles]()), Codes: []string{wire.CodeNotFound, wire.CodeTooLarge}},
 		{Method: "GET", Path: "/v1/runs/:id/file", Do: h.getFile, Tag: "runs", Needs: auth.Read, Summary: "Download a file of a workflow run",

@@ -4,26 +4,34 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"mime"
 	"net/http"
-	"path"
 	"slices"
-
-	"github.com/gofiber/fiber/v2"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/sharedfiles"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// files returns the files that the tasks of the requested run have left.
+// files returns the files with which the requested run was started, after the changes of its tasks.
 func (h *Handlers) files(req *endpoint.Request) ([]sharedfiles.File, error) {
 	if _, ok, err := h.backend.Run(req.Namespace, req.ID); err != nil || !ok {
 		return nil, cmp.Or(err, noRun(req.Namespace, req.ID))
 	}
 	var list sharedfiles.Listing
-	for _, digest := range h.backend.SharedFiles(req.ID) {
+	shared := h.backend.SharedFiles(req.ID)
+	for _, f := range shared.Inputs {
+		blob, size, err := h.backend.Open(req.Context, f.Digest)
+		if err != nil {
+			return nil, err
+		}
+		change := sharedfiles.Change{Path: queue.FileFolder + f.Name, Size: size, Modified: req.ID.UnixNano()}
+		if err := errors.Join(list.AddChange(&change, f.Digest, 0), blob.Close()); err != nil {
+			return nil, err
+		}
+	}
+	for _, digest := range shared.Layers {
 		layer, _, err := h.backend.Open(req.Context, digest)
 		if err != nil {
 			return nil, err
@@ -68,8 +76,5 @@ func (h *Handlers) getFile(req *endpoint.Request) error {
 	if _, err := io.CopyN(io.Discard, layer, files[i].Offset); err != nil {
 		return errors.Join(err, layer.Close())
 	}
-	// Browsers must never interpret the file as a page.
-	req.HTTP.Response().Header.Set(fiber.HeaderXContentTypeOptions, "nosniff")
-	req.HTTP.Response().Header.Set(fiber.HeaderContentDisposition, mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
-	return req.SendStream(http.StatusOK, wire.TypeBinary, io.LimitReader(layer, files[i].Size), files[i].Size, func() { _ = layer.Close() })
+	return endpoint.SendFile(req, name, layer, files[i].Size)
 }

@@ -34,8 +34,8 @@ type RunReader interface {
 	// NodeOf returns the node of a workflow run to which a task belongs, and false if there
 	// is none.
 	NodeOf(task queue.ID) (workflow.NodeName, bool, error)
-	// SharedFiles returns the digests of the layers of a run's files, oldest first.
-	SharedFiles(run queue.ID) []string
+	// SharedFiles returns the files with which a run was started, and the changes of its tasks.
+	SharedFiles(run queue.ID) *queue.SharedFiles
 	// WaitRun returns nil when the run has ended or does not exist, or ctx's error.
 	WaitRun(ctx context.Context, id queue.ID) error
 }

@@ -36,6 +36,9 @@ func (h *Handlers) CopyFrom(namespace, name string, in *wire.WorkflowStart) erro
 	if len(in.Params) <= len("{}") { // none
 		in.Params = m.Params
 	}
+	if in.Files == nil {
+		in.Files = m.Files
+	}
 	if in.Labels == nil {
 		in.Labels = m.Labels
 	}

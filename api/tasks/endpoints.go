@@ -14,10 +14,11 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 	return []endpoint.Endpoint{
 		{Method: "POST", Path: "/v1/tasks", Do: h.postTask, Tag: "tasks", Needs: auth.Submit, Summary: "Submit a task",
 			About: "The task is accepted once a majority of servers has it on disk. " +
+				"To send files, use multipart/form-data: the part call has the JSON, and the task finds each other part as /tmp/NAME. " +
 				"With ?wait=, the response is the finished task, or 202 with its current state if it does not finish in time. " +
 				"If the module declares a schema for the task's parameters, the arguments must match it. The module's defaults apply to options that the call leaves out.",
 			Traits: endpoint.Frequent | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: append([]string{"direct", "wait", "reuse_ids"},
-				endpoint.Freshness...), Body: endpoint.Of[wire.Call]().OrMsgpack().WithExample(endpoint.Object{"task": "echo.main",
+				endpoint.Freshness...), Body: endpoint.Of[wire.Call]().OrMsgpack().OrForm("call").WithExample(endpoint.Object{"task": "echo.main",
 				"input": endpoint.Object{"hello": "world"}}),
 			Replies: []endpoint.Reply{{Status: 202, About: "Accepted. With ?wait=: the current state of the unfinished task.", Body: endpoint.Of[wire.Submitted]()},
 				{Status: 200, About: "With ?wait=: the finished task.", Body: endpoint.Of[wire.Task]()}}, Codes: endpoint.SubmitCodes},
@@ -65,6 +66,14 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			About:  "With ?wait=, the response comes when the task has finished, or with its current state if it does not finish in time.",
 			Traits: endpoint.Reads | endpoint.SyncsItself | endpoint.Namespaced, Query: append([]string{"wait"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The task.", endpoint.Of[wire.Task]()), Codes: []string{wire.CodeNotFound}},
+		{Method: "GET", Path: "/v1/tasks/:id/files/:name", Do: h.getFile, Tag: "tasks", Needs: auth.Read, Summary: "Download an output of a task",
+			About:  "A successful task keeps the files that its call lists in outputs.",
+			Traits: endpoint.Reads | endpoint.SyncsItself | endpoint.Namespaced | endpoint.NestedName, Query: endpoint.Freshness,
+			Replies: endpoint.Replies(200, "The content of the file.", endpoint.Raw(wire.TypeBinary)), Codes: []string{wire.CodeNotFound, wire.CodeRunning}},
+		{Method: "GET", Path: "/v1/tasks/:id/stdout", Do: h.getStdout, Tag: "tasks", Needs: auth.Read, Summary: "Download the stdout of a command",
+			About:  "These are the exact bytes of the last attempt, also if it has failed.",
+			Traits: endpoint.Reads | endpoint.SyncsItself | endpoint.Namespaced, Query: endpoint.Freshness,
+			Replies: endpoint.Replies(200, "The bytes of stdout.", endpoint.Raw(wire.TypeBinary)), Codes: []string{wire.CodeNotFound, wire.CodeRunning}},
 	}
 }
 

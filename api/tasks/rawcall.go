@@ -21,29 +21,49 @@ import (
 //
 //	curl --data-binary @photo.png 'http://…/v1/tasks?task=photo.shrink&timeout=30s'
 
-// readCall reads the request of POST /v1/tasks. said contains the options from
-// the query as JSON.
+// readCall reads the request of POST /v1/tasks. said identifies what the body lacks: the options from the query, or the
+// files of a form.
 func (h *Handlers) readCall(req *endpoint.Request, call *wire.Call) (body endpoint.Body, said []byte, err error) {
-	if !req.Has("task") {
-		// The input may have the full size, and the call around it needs some
-		// more bytes.
-		if body, err = req.Body(h.submitter.Limits().Value+1<<20, endpoint.CallTypes...); err == nil {
-			if len(body.Bytes) == 0 {
-				return body, nil, submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a call such as {"task": "MODULE.TASK", "args": []}`)
-			}
-			if _, err = reserveLinks(&body); err == nil {
-				err = wire.DecodeNoCopy(body.Bytes, call)
-			}
-		}
-	} else if said, err = optionsOf(req); err == nil {
-		if err = wire.DecodeNoCopy(said, call); err == nil {
-			body, err = h.inputOf(req, call)
+	switch {
+	case req.Has("task"):
+		body, said, err = h.readQuery(req, call)
+	case req.IsForm():
+		body, said, err = h.readForm(req, call)
+	default:
+		body, err = req.Body(h.maxCall(), endpoint.CallTypes...)
+		if err == nil {
+			err = decodeCall(&body, call)
 		}
 	}
 	if err != nil {
 		body.Free()
 	}
 	return body, said, err
+}
+
+// maxCall returns the limit of a call in bytes. The input may have the full size, and the call around it needs some more.
+func (h *Handlers) maxCall() int64 { return h.submitter.Limits().Value + 1<<20 }
+
+func decodeCall(body *endpoint.Body, call *wire.Call) error {
+	if len(body.Bytes) == 0 {
+		return submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a call such as {"task": "MODULE.TASK", "args": []}`)
+	}
+	if _, err := reserveLinks(body); err != nil {
+		return err
+	}
+	return wire.DecodeNoCopy(body.Bytes, call)
+}
+
+// readQuery reads a call whose options are in the query, and returns them as JSON.
+func (h *Handlers) readQuery(req *endpoint.Request, call *wire.Call) (body endpoint.Body, options []byte, err error) {
+	options, err = optionsOf(req)
+	if err == nil {
+		err = wire.DecodeNoCopy(options, call)
+	}
+	if err == nil {
+		body, err = h.inputOf(req, call)
+	}
+	return body, options, err
 }
 
 // inputOf makes the body the input of a call. JSON and MessagePack keep their
@@ -61,8 +81,8 @@ func (h *Handlers) inputOf(req *endpoint.Request, call *wire.Call) (endpoint.Bod
 	switch {
 	case media == "" && req.HTTP.Request().Header.ContentLength() == 0:
 		return endpoint.Body{}, nil // nothing is given
-	case media == "multipart/form-data":
-		return endpoint.Body{}, submit.Refuse(wire.CodeUnsupportedType, "forms are not supported: send the file itself, as curl --data-binary @FILE does")
+	case media == wire.TypeForm:
+		return endpoint.Body{}, submit.Refuse(wire.CodeUnsupportedType, "a form cannot name its task in the query: use the part call, or curl --data-binary")
 	}
 	text := strings.HasPrefix(media, "text/")
 	body, err := req.BodyAs(limit, quoting(text))

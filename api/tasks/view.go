@@ -176,6 +176,8 @@ func AppendDetail(b []byte, d *queue.Detail) []byte {
 	if p.Argv != nil {
 		b = append(append(b, `,"argv":`...), p.Argv...)
 	}
+	b = appendProgramOptions(b, p)
+	b = appendArtifacts(b, &d.Artifacts)
 	if p.Labels != nil {
 		b = append(append(b, `,"labels":`...), p.Labels...)
 	}

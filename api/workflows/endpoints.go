@@ -48,7 +48,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			About: "The parameters must match the workflow's params, whose defaults apply. If max_active_runs are already running, the run is queued. " +
 				"With ?wait=, the response is the finished run, or 202 with its current state if it does not finish in time.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: append([]string{"wait"}, endpoint.Freshness...),
-			Body: endpoint.Of[wire.WorkflowStart]().AsOptional().WithExample(endpoint.Object{"params": endpoint.Object{"day": "2027-01-31"}}),
+			Body: endpoint.Of[wire.WorkflowStart]().OrForm("run").AsOptional().WithExample(endpoint.Object{"params": endpoint.Object{"day": "2027-01-31"}}),
 			Replies: []endpoint.Reply{{Status: 202, About: "Accepted. With ?wait=: the current state of the unfinished run.", Body: endpoint.Of[wire.Started]()},
 				{Status: 200, About: "With ?wait=: the finished run.", Body: endpoint.Of[wire.Run]()}}, Codes: []string{wire.CodeNotFound, wire.CodeModuleNotFound,
 				wire.CodeTaskNotFound, wire.CodePoolNotFound, wire.CodePoolTooSmall, wire.CodeConflict, wire.CodeNamespaceStopped}},

@@ -13,7 +13,7 @@ import (
 // startWorkflow starts a run of a workflow.
 func (h *Handlers) startWorkflow(req *endpoint.Request) error {
 	var in wire.WorkflowStart
-	if err := req.Decode(&in); err != nil {
+	if err := h.readStart(req, &in); err != nil {
 		return err
 	}
 	d, err := h.submitter.FindWorkflow(req.Namespace, req.Name, uint32(in.Version))
@@ -45,4 +45,19 @@ func (h *Handlers) startWorkflow(req *endpoint.Request) error {
 		started = runs.StartedOf(&v)
 	}
 	return req.Send(http.StatusAccepted, &started)
+}
+
+// readStart reads the request for a run, which is JSON, or a form with the run's files.
+func (h *Handlers) readStart(req *endpoint.Request, in *wire.WorkflowStart) error {
+	if !req.IsForm() {
+		return req.Decode(in)
+	}
+	form, err := endpoint.ReadForm(req, h.submitter, endpoint.SmallLimit)
+	if err != nil {
+		return err
+	}
+	if err := req.DecodeBody(form.JSON, in, form.Fingerprint()); err != nil {
+		return err
+	}
+	return form.AddTo(&in.Files)
 }

@@ -118,6 +118,7 @@ type verified struct {
 	digest string
 	f      *File
 	sum    hash.Hash
+	read   int64
 	err    error
 }
 
@@ -128,7 +129,10 @@ func (v *verified) Read(p []byte) (int, error) {
 	}
 	n, err := v.f.Read(p)
 	v.sum.Write(p[:n])
-	if errors.Is(err, io.EOF) && digestOf(v.sum.Sum(nil)) != v.digest {
+	v.read += int64(n)
+	isLast := errors.Is(err, io.EOF) || v.read >= v.f.Size
+	if isLast && digestOf(v.sum.Sum(nil)) != v.digest {
+		n = 0 // a reader that knows the size must not get all bytes
 		err = fmt.Errorf("%w: %s", ErrDamaged, v.digest)
 	}
 	if errors.Is(err, ErrDamaged) {

@@ -40,6 +40,8 @@ type StartRun struct {
 	// Alone makes the run's nodes ignore the previous run, even if they depend
 	// on it.
 	Alone bool
+	// Files lists the files of the run, which it retains until it expires.
+	Files []queue.File
 }
 
 // MapQueuePrefix starts the Backfill of the runs that a map with max_parallel

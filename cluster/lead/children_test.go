@@ -33,6 +33,8 @@ func (known) Put(context.Context, io.Reader, string) (string, int64, error) {
 	return "", 0, errors.New("no majority")
 }
 
+func (known) KeepBlob(context.Context, string, bool) (bool, error) { return true, nil }
+
 func newSubmitter(t testing.TB, m *state.Machine) *submit.Submitter {
 	return submit.New(submit.Config{Cluster: known{m}, Log: logger(t)})
 }

@@ -246,7 +246,7 @@ func (c *conn) assignment(a *state.Assigned) (out workerproto.Assignment, ok boo
 	payload, err := c.t.payload(a)
 	switch {
 	case err == nil:
-		out.Payload = c.t.cfg.Traces.Assign(a, queue.WithFiles(payload, a.Files))
+		out.Payload = c.t.cfg.Traces.Assign(a, queue.WithSharedFiles(payload, a.Files))
 		c.given(a.Fence)
 	case errors.As(err, &lasting):
 		out.Fault, out.FaultType = lasting.Err.Message, lasting.Err.Type

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
@@ -31,6 +32,10 @@ type Nodes interface {
 	DecisionState(task queue.ID) (note []byte, runs []queue.ID, err error)
 	// TaskState returns a task without its payload.
 	TaskState(namespace string, id queue.ID) (queue.View, bool, error)
+	// Outcome returns a task with its result and its artifacts.
+	Outcome(namespace string, id queue.ID) (queue.Detail, bool, error)
+	// Stdout opens the stdout of a task that has kept it.
+	Stdout(ctx context.Context, task *queue.Detail) (io.ReadCloser, error)
 	// KnownArguments returns the payload of a task as far as it is cheap to read.
 	KnownArguments(id queue.ID) queue.Payload
 	// Attempt returns the result of a node's attempt that the decision is about.
@@ -78,8 +83,7 @@ func (d *decider) node(ctx context.Context, v *queue.View) (*command.Decide, err
 		c.Suspend, c.Outcome = nil, *a.Outcome
 		return c, d.keepResult(ctx, v, c)
 	case a.StartTask != nil:
-		c.StartTask = &command.StartTask{}
-		return c, d.keepPayload(ctx, a.StartTask.Payload, c.StartTask)
+		return c, d.startTask(ctx, v.Spec.Namespace, a.StartTask.Payload, c)
 	}
 	return c, nil
 }
@@ -214,10 +218,17 @@ func (d *decider) keepResult(ctx context.Context, v *queue.View, c *command.Deci
 	return nil
 }
 
-// keepPayload adds a task's payload to a decision. It stores large parts as a blob.
-func (d *decider) keepPayload(ctx context.Context, p *queue.Payload, b *command.StartTask) error {
+// startTask completes the decision to start a task. It stores large parts of the payload as a blob. If the payload names a
+// file that the namespace cannot read, the task fails instead.
+func (d *decider) startTask(ctx context.Context, namespace string, p *queue.Payload, c *command.Decide) error {
 	if p == nil {
+		c.StartTask = &command.StartTask{}
 		return nil
+	}
+	blobs, failed, err := d.cfg.Submitter.ClaimFiles(ctx, namespace, p)
+	if failed != nil || err != nil {
+		c.Outcome.Error = failed
+		return err
 	}
 	if large := p.ExtractLarge(); large != nil {
 		digest, err := d.cfg.Values.KeepAll(ctx, bytes.Join(large, nil))
@@ -227,8 +238,8 @@ func (d *decider) keepPayload(ctx context.Context, p *queue.Payload, b *command.
 		p.Blob = digest
 	}
 	if p.Blob != "" {
-		b.Blobs = []string{p.Blob}
+		blobs = append(blobs, p.Blob)
 	}
-	b.Payload = p.Append(nil)
+	c.StartTask = &command.StartTask{Payload: p.Append(nil), Blobs: blobs}
 	return nil
 }

@@ -2,9 +2,12 @@ package lead
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
+	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/calltext"
 	"github.com/windrow-dev/windrow/workflow"
@@ -51,6 +54,42 @@ func (w *nodeLookup) Result(node uint32) ([]byte, error) {
 		return nil, err
 	}
 	return w.Read(r)
+}
+
+// Task implements decide.Lookup.
+func (w *nodeLookup) Task(node uint32) queue.ID { return w.graph.Task(w.run.ID, node) }
+
+// Outcome implements decide.Lookup.
+func (w *nodeLookup) Outcome(task queue.ID) (queue.Detail, error) {
+	d, _, err := w.cfg.Nodes.Outcome(w.run.Namespace, task)
+	return d, err
+}
+
+// ItemTasks implements decide.Lookup.
+func (w *nodeLookup) ItemTasks(task queue.ID) ([]queue.ID, error) {
+	note, runs, err := w.cfg.Nodes.DecisionState(task)
+	if err != nil || len(runs) == 0 {
+		return nil, err
+	}
+	first, _, err := w.cfg.Runs.Run(w.run.Namespace, runs[0])
+	if err != nil || first.Kind != command.KindItems { // its items are workflows
+		return nil, err
+	}
+	return decide.ItemTasks(note, runs), nil
+}
+
+// StoreStdout implements decide.Lookup.
+func (w *nodeLookup) StoreStdout(task *queue.Detail) (string, error) {
+	stdout, err := w.cfg.Nodes.Stdout(w.ctx, task)
+	if err != nil {
+		return "", err
+	}
+	defer stdout.Close()
+	digest, err := w.cfg.Submitter.StoreFile(w.ctx, w.run.Namespace, stdout)
+	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == string(command.CodeQuota) {
+		return "", &queue.PermanentError{Err: &queue.Error{Type: refused.Code, Message: refused.Detail}}
+	}
+	return digest, err
 }
 
 // maxWhole limits the size of the list of a map node, in bytes.

@@ -83,6 +83,20 @@ func (r *Replica) NodeResult(run queue.ID, node uint32) (result workflow.Result,
 	return result, err
 }
 
+// Outcome returns a task with its result and its artifacts. Unlike Task, it assembles no arguments.
+func (r *Replica) Outcome(namespace string, id queue.ID) (d queue.Detail, ok bool, err error) {
+	err = r.read(func(r reader) (err error) { d, ok, err = r.task(namespace, id); return err })
+	return d, ok, err
+}
+
+// Stdout opens the stdout of a task that has kept it.
+func (r *Replica) Stdout(ctx context.Context, task *queue.Detail) (io.ReadCloser, error) {
+	return task.Stdout(func(digest string) (io.ReadCloser, error) {
+		blob, _, err := r.opt.Values.OpenValue(ctx, digest)
+		return blob, err
+	})
+}
+
 // DecisionState returns the decision state of a node's task, and the runs that
 // the task has waited for.
 func (r *Replica) DecisionState(task queue.ID) (note []byte, runs []queue.ID, err error) {

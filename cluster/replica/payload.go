@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
+	"github.com/windrow-dev/windrow/workflow/dag"
 )
 
 // Payload returns the payload of a task, as queue.Payload encodes it. The payload of a run's
@@ -52,7 +53,7 @@ func (r assembler) payload(id queue.ID) (b []byte, computed bool, err error) {
 	var p queue.Payload
 	if c.Waited { // the record has the arguments
 		p, err = r.storedCall(id)
-		p = queue.Payload{Labels: p.Labels, Headers: p.Headers, Argv: p.Argv}
+		p = queue.Payload{Labels: p.Labels, Headers: p.Headers, Argv: p.Argv, Files: p.Files, Outputs: p.Outputs}
 	} else if b, computed, err = r.firstPayload(id); err == nil {
 		p, err = queue.DecodePayload(b)
 	}
@@ -236,12 +237,10 @@ func placeInline(p *queue.Payload, v []byte, as workflow.InputMode) error {
 	case workflow.InputWhole:
 		p.Input = v
 	case workflow.InputCall:
-		var given struct{ Args, Kwargs, Input, Argv json.RawMessage }
+		var given dag.Arguments
 		err := json.Unmarshal(v, &given)
-		p.Args, p.Kwargs, p.Input = given.Args, given.Kwargs, given.Input
-		if given.Argv != nil {
-			p.Argv = given.Argv
-		}
+		p.Args, p.Kwargs, p.Input = nil, nil, nil
+		given.ApplyTo(p)
 		return err
 	case workflow.InputSpreadArgs:
 		p.Args = queue.JoinLists(v, p.Args)

@@ -201,8 +201,17 @@ func (r reader) storedCall(id queue.ID) (p queue.Payload, err error) {
 	if err != nil {
 		return p, err
 	}
-	if node, _ := g.At(id.Ordinal() - 1); node != workflow.NoNode {
-		p, err = r.nodePayload(g, node)
+	node, index := g.At(id.Ordinal() - 1)
+	if node == workflow.NoNode {
+		return p, nil
+	}
+	p, err = r.nodePayload(g, node)
+	if _, mode, _ := g.Given(node); err != nil || mode != workflow.InputCall {
+		return p, err
+	}
+	item, err := r.item(g, node, index) // it can have its own argv, files and outputs
+	if err == nil {
+		err = placeInline(&p, item, workflow.InputCall)
 	}
 	return p, err
 }

@@ -21,15 +21,21 @@ func (r *Replica) TaskState(namespace string, id queue.ID) (v queue.View, ok boo
 
 // taskState also returns the result if the record has it.
 func (r reader) taskState(namespace string, id queue.ID) (queue.View, []byte, bool, error) {
-	v, result, ok, err := r.find(id)
+	d, ok, err := r.taskRecord(namespace, id)
+	return d.View, d.Result, ok, err
+}
+
+// taskRecord returns all that the record of a task has.
+func (r reader) taskRecord(namespace string, id queue.ID) (d queue.Detail, ok bool, err error) {
+	err = r.atOneIndex(func(r reader) (err error) { d, ok, err = r.findNow(id); return err })
 	if !ok && err == nil {
-		v, ok, err = r.upcomingTask(id)
+		d.View, ok, err = r.upcomingTask(id)
 	}
-	if !ok || err != nil || v.Spec.Namespace != namespace {
-		return queue.View{}, nil, false, err
+	if !ok || err != nil || d.Spec.Namespace != namespace {
+		return queue.Detail{}, false, err
 	}
-	err = r.addRetry(&v, new(map[queue.ID]failedRun))
-	return v, result, err == nil, err
+	err = r.addRetry(&d.View, new(map[queue.ID]failedRun))
+	return d, err == nil, err
 }
 
 // Task returns a task with its payload, its result and its attempts.
@@ -46,7 +52,7 @@ func (r *Replica) Task(namespace string, id queue.ID) (d queue.Detail, ok bool, 
 
 // task leaves out the payload of a run's task, which must be assembled.
 func (r reader) task(namespace string, id queue.ID) (d queue.Detail, ok bool, err error) {
-	d.View, d.Result, ok, err = r.taskState(namespace, id)
+	d, ok, err = r.taskRecord(namespace, id)
 	if !ok {
 		return d, false, err
 	}
@@ -99,26 +105,27 @@ func (r reader) longResult(id queue.ID) ([]byte, error) {
 
 // find returns a task from memory or from disk, and its result if its record has it.
 func (r reader) find(id queue.ID) (v queue.View, result []byte, ok bool, err error) {
-	err = r.atOneIndex(func(r reader) (err error) { v, result, ok, err = r.findNow(id); return err })
-	return v, result, ok, err
+	var d queue.Detail
+	err = r.atOneIndex(func(r reader) (err error) { d, ok, err = r.findNow(id); return err })
+	return d.View, d.Result, ok, err
 }
 
-func (r reader) findNow(id queue.ID) (queue.View, []byte, bool, error) {
+func (r reader) findNow(id queue.ID) (queue.Detail, bool, error) {
 	if v, ok := r.machine.Task(id); ok {
-		return v, nil, true, nil
+		return queue.Detail{View: v}, true, nil
 	}
 	raw, err := r.get(keys.Finished(id))
 	if raw == nil || err != nil {
-		return queue.View{}, nil, false, err
+		return queue.Detail{}, false, err
 	}
-	v, result, err := state.DecodeTask(raw)
+	d, err := state.DecodeDetail(raw)
 	if err != nil {
-		return queue.View{}, nil, false, fmt.Errorf("task %s: %w", id, err)
+		return queue.Detail{}, false, fmt.Errorf("task %s: %w", id, err)
 	}
-	if v.RemovedAt != 0 && v.RemovedAt <= r.machine.Now() {
-		return queue.View{}, nil, false, nil
+	if d.RemovedAt != 0 && d.RemovedAt <= r.machine.Now() {
+		return queue.Detail{}, false, nil
 	}
-	return v, result, true, nil
+	return d, true, nil
 }
 
 func (r reader) attempts(id queue.ID) ([]queue.Attempt, error) {

@@ -193,7 +193,7 @@ func (as *attempts) grantRequests(t *task, r *command.TaskResult) *queue.Error {
 		return e
 	}
 	var sharing *run
-	if o.Files != "" {
+	if o.Layer != "" {
 		sharing = as.sessions.runWithSharedFiles(t.ref())
 	}
 	if e := sharing.admitFiles(&as.blobs); e != nil {
@@ -220,7 +220,7 @@ func (as *attempts) grantRequests(t *task, r *command.TaskResult) *queue.Error {
 	}
 	as.writeState(state)
 	if sharing != nil {
-		as.addSharedFiles(sharing, o.Files)
+		as.addSharedFiles(sharing, o.Layer)
 	}
 	return nil
 }
@@ -258,7 +258,9 @@ func (as *attempts) startFailureCallback(t *task, runs []command.NewRun) {
 // failedRequest returns the outcome of an attempt whose request (child runs, a deferral or
 // changes of the state) was refused.
 func failedRequest(o *queue.Outcome, e *queue.Error) queue.Outcome {
-	return queue.Outcome{Error: e, Usage: o.Usage, LogLen: o.LogLen, Started: o.Started, Finished: o.Finished}
+	failed := queue.Outcome{Usage: o.Usage, LogLen: o.LogLen, Started: o.Started, Finished: o.Finished, Artifacts: o.Artifacts}
+	failed.Fail(e)
+	return failed
 }
 
 func (as *attempts) saveAttempt(id queue.ID, number uint32, worker string, o *queue.Outcome) {
@@ -333,7 +335,7 @@ func (as *attempts) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Re
 
 // admitFiles returns an error if no more attempts can change the files of a run. r can be nil.
 func (r *run) admitFiles(blobs *blobref.Table) *queue.Error {
-	if r != nil && len(blobs.Retained(r.id).Digests()) >= queue.MaxFileLayers {
+	if r != nil && len(blobs.Retained(r.id).Layers()) >= queue.MaxFileLayers {
 		return queue.NewError(queue.ErrOutputTooLarge, "too_many_file_changes", queue.MaxFileLayers)
 	}
 	return nil
@@ -346,7 +348,7 @@ func (as *attempts) addSharedFiles(r *run, digest string) {
 		r.holds = append(r.holds, as.blobs.Retain(r.id, r.namespace, []string{digest}, blobref.Never))
 		return
 	}
-	as.entry.Charge(len(h.Digests()))
+	as.entry.Charge(len(h.Layers()))
 	as.blobs.Extend(h, digest)
 }
 

@@ -169,6 +169,7 @@ func (cp *checkpointer) liveRecord(t *task) []byte {
 	}
 	if x := t.extra; x != nil {
 		r.Worker, live.Blobs, live.Since = x.worker, x.blobs, x.since
+		live.CallBlobs = x.callBlobs
 		live.Deferral = x.deferral.record()
 		live.Decision = x.decision.record()
 		live.Continuation = x.continuation.toRecord()

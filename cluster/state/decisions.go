@@ -84,6 +84,9 @@ func (ds *decisions) beginNode(t *task, b *command.StartTask) {
 	delete(ds.taskTable.deciding, t.id)
 	if b.Payload != nil {
 		ds.entry.Put(keys.Input(t.id), b.Payload)
+		if len(t.extra.blobs) == 0 { // otherwise, a sensor starts again
+			t.extra.callBlobs = uint32(len(b.Blobs))
+		}
 		ds.attachBlobs(t, b.Blobs)
 	}
 	t.extra.deferral, t.extra.decision.ran, t.extra.decision.suspended = nil, nil, false
@@ -215,6 +218,7 @@ func cloneOutcome(o *queue.Outcome) *queue.Outcome {
 	}
 	c := *o
 	c.Result, c.Skip = slices.Clone(o.Result), slices.Clone(o.Skip)
+	c.Artifacts.StdoutData = slices.Clone(o.Artifacts.StdoutData)
 	if o.Error != nil {
 		c.Error = cloneError(o.Error)
 	}

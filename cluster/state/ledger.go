@@ -94,8 +94,8 @@ type Assigned struct {
 	Client    string // the id that the client chose, or empty
 	// Root and Parent are described at originOf.
 	Root, Parent Ancestor
-	// Files is described at queue.Payload.
-	Files []string
+	// Files is nil unless the task's run shares files.
+	Files *queue.SharedFiles
 }
 
 // Kill asks a worker to drop an attempt that has not started. If Terminate is
@@ -138,8 +138,7 @@ func (lg *ledger) addTransition(mv entry.Transition) {
 
 // attachBlobs adds blobs to those that a task references. A task keeps at most
 // queue.MaxTaskBlobs: the oldest ones belong to attempts that are no longer
-// stored. The first blob always stays, because it may hold the task's
-// arguments.
+// stored. Those of its call always stay.
 func (lg *ledger) attachBlobs(t *task, digests []string) {
 	if len(digests) == 0 {
 		return
@@ -148,8 +147,9 @@ func (lg *ledger) attachBlobs(t *task, digests []string) {
 	x.blobs = append(slices.Clip(x.blobs), digests...)
 	lg.blobs.Ref(t.spec.Namespace, digests)
 	if extra := len(x.blobs) - queue.MaxTaskBlobs; extra > 0 {
-		lg.blobs.Unref(t.spec.Namespace, x.blobs[1:1+extra])
-		x.blobs = slices.Delete(x.blobs, 1, 1+extra)
+		oldest := int(min(x.callBlobs, queue.MaxCallBlobs))
+		lg.blobs.Unref(t.spec.Namespace, x.blobs[oldest:][:extra])
+		x.blobs = slices.Delete(x.blobs, oldest, oldest+extra)
 	}
 }
 

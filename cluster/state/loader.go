@@ -335,7 +335,7 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 		t.extra = &extra{
 			fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,
 			debounce: r.DebounceKey, since: live.Since, shadow: r.Shadow, client: r.Client,
-			blobs: live.Blobs, stage: ld.taskTable.stages[live.Stage], retryOf: r.RetryOf, retriedAs: r.RetriedAs,
+			blobs: live.Blobs, callBlobs: live.CallBlobs, stage: ld.taskTable.stages[live.Stage], retryOf: r.RetryOf, retriedAs: r.RetriedAs,
 			lastError: r.Error, worker: r.Worker, started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage,
 			resumes: r.Resumes, deferral: live.Deferral.restore(), decision: live.Decision.restore(),
 		}

@@ -15,8 +15,9 @@ import (
 type taskRecord struct {
 	HasError bool // the first field, so that a search finds it without decoding
 	queue.View
-	Result []byte          // of an ended task, if it has at most inlineResult bytes
-	Live   *liveTaskRecord // nil for an ended task
+	Result    []byte          // of an ended task, if it has at most inlineResult bytes
+	Live      *liveTaskRecord // nil for an ended task
+	Artifacts queue.Artifacts // of an ended task
 }
 
 type liveTaskRecord struct {
@@ -31,6 +32,7 @@ type liveTaskRecord struct {
 	Session      queue.Fence
 	Long         bool // only if assigned, see match.Item
 	Blobs        []string
+	CallBlobs    uint32
 	Stage        queue.ID
 	Since        int64 // time of the first call that this one replaces, by its debounce key
 	Deferral     *deferralRecord
@@ -78,6 +80,12 @@ func (r *taskRecord) needsExtra() bool {
 func DecodeTask(b []byte) (queue.View, []byte, error) {
 	r, err := codec.Decode[taskRecord](b)
 	return r.View, r.Result, err
+}
+
+// DecodeDetail works like DecodeTask, and also returns the artifacts.
+func DecodeDetail(b []byte) (queue.Detail, error) {
+	r, err := codec.Decode[taskRecord](b)
+	return queue.Detail{View: r.View, Result: r.Result, Artifacts: r.Artifacts}, err
 }
 
 // HasError reports whether a stored task has an error, without decoding it.

@@ -327,12 +327,18 @@ func (g *generator) report() command.Command {
 	}
 	c := &command.Complete{Session: out[0].Session}
 	for _, a := range out {
-		o := queue.Outcome{OK: true, Result: g.data("result", "7", queue.MaxInline), Started: 3, Finished: 4, Files: g.pick("files", "", "sha256:07", "sha256:08")}
+		o := queue.Outcome{OK: true, Result: g.data("result", "7", queue.MaxInline), Started: 3, Finished: 4, Layer: g.pick("files", "", "sha256:07", "sha256:08")}
 		if g.pick("ok", "yes", "yes", "no") == "no" {
 			o = queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap, Message: string(g.data("error", "boom", queue.MaxError))}, Started: 3, Finished: 4,
 				Log: g.data("log", "x", queue.LogTail), LogLen: 1, Progress: g.data("progress", `{"done":1}`, queue.MaxProgress)}
 		}
-		r := command.TaskResult{ID: a.ID, Fence: a.Fence, Outcome: o}
+		switch g.pick("artifacts", "none", "none", "outputs", "stdout") {
+		case "outputs":
+			o.Artifacts = queue.Artifacts{Stdout: queue.StdoutJSON, ExitCode: 10, Files: []queue.File{{Name: "out", Digest: "sha256:07", Size: 7}}}
+		case "stdout":
+			o.Artifacts = queue.Artifacts{Stdout: queue.StdoutOwn, StdoutData: []byte("half"), StdoutBlob: "sha256:08", Aborted: true}
+		}
+		r := command.TaskResult{ID: a.ID, Fence: a.Fence, Outcome: o, Blobs: o.Artifacts.Blobs()}
 		if g.pick("logged", "no", "no", "yes") == "yes" {
 			r.Blobs = []string{g.pick("log digest", "sha256:07", "sha256:08")}
 		}

@@ -368,10 +368,7 @@ func (ss *sessions) assigned(t *task) Assigned {
 	}
 	a.Root, a.Parent = ss.originOf(t.ref())
 	if r := ss.runWithSharedFiles(t.ref()); r != nil {
-		a.Files = ss.blobs.Retained(r.id).Digests()
-		if a.Files == nil {
-			a.Files = []string{}
-		}
+		a.Files = ss.blobs.Retained(r.id).Files()
 	}
 	if t.spec.module != nil {
 		a.Digest = t.spec.module.Digest

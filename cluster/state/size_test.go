@@ -49,7 +49,7 @@ func TestAttempts_leaveBoundedRecords(t *testing.T) {
 	input := "sha256:input"
 	a := r.submit(1, func(q *queue.Spec, c *command.Call) {
 		q.Retry = queue.Retry{Given: true, Max: 1_000_000, FactorMil: 1000}
-		c.Blobs = []string{input}
+		c.Blobs = []string{"sha256:file", input}
 	}).Effects.Assigned[0]
 	fail := func(n int) {
 		digest := fmt.Sprintf("sha256:%064x", n)

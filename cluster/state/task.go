@@ -63,6 +63,7 @@ type extra struct {
 	unique       string
 	key          string
 	keyLimit     uint32
+	callBlobs    uint32 // number of the first blobs that hold its arguments and files
 	blobs        []string
 	stage        *stage
 	retryOf      queue.ID

@@ -44,7 +44,8 @@ func (ts *tasks) makeTask(call *command.Call, s *spec) *task {
 	if call.FairnessKey != "" || call.UniqueKey != "" || call.ConcurrencyKey != "" || len(call.Blobs) > 0 || !call.RetryOf.IsZero() || call.Shadow != "" ||
 		call.Client != nil {
 		t.extra = &extra{fairness: call.FairnessKey, unique: call.UniqueKey, key: call.ConcurrencyKey,
-			keyLimit: max(call.ConcurrencyLimit, 1), blobs: call.Blobs, retryOf: call.RetryOf, shadow: call.Shadow, client: call.Client}
+			keyLimit: max(call.ConcurrencyLimit, 1), blobs: call.Blobs, callBlobs: uint32(len(call.Blobs)),
+			retryOf: call.RetryOf, shadow: call.Shadow, client: call.Client}
 	}
 	return t
 }
@@ -191,7 +192,10 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 	if state == queue.Failure {
 		ts.recordFailure(t.id, &t.spec.Spec, o.Error, v.RemovedAt)
 	}
-	rec := taskRecord{View: v}
+	rec := taskRecord{View: v, Artifacts: o.Artifacts}
+	if t.spec.IgnoreResult || !o.OK && o.Artifacts.Stdout.NeedsResult() {
+		rec.Artifacts.DropStdout()
+	}
 	// A failed node keeps its result: a map node has those of the items that succeeded.
 	if (o.OK || t.spec.IsNode()) && !t.spec.IgnoreResult {
 		rec.ResultBlob = o.Blob

@@ -248,7 +248,9 @@ func (ts *tasks) requestResultDecision(t *task, o *queue.Outcome, worker string)
 	x := t.extra
 	x.worker, x.started = worker, o.Started
 	x.decision.evaluatedAttempts++
-	x.decision.ran = &queue.Outcome{OK: true, Blob: o.Blob, Usage: o.Usage, LogLen: o.LogLen, Started: o.Started, Finished: o.Finished}
+	x.decision.ran = cloneOutcome(&queue.Outcome{
+		OK: true, Blob: o.Blob, Usage: o.Usage, LogLen: o.LogLen, Started: o.Started, Finished: o.Finished, Artifacts: o.Artifacts,
+	})
 }
 
 // endNode finishes a node's task with the outcome that the leader, an answer or a timeout has given.
@@ -256,6 +258,7 @@ func (ts *tasks) requestResultDecision(t *task, o *queue.Outcome, worker string)
 func (ts *tasks) endNode(t *task, o *queue.Outcome, worker string) {
 	ts.dropDeferral(t)
 	if ran := t.extra.decision.ran; ran != nil {
+		o.Artifacts = ran.Artifacts
 		o.Usage = ran.Usage
 		o.LogLen = ran.LogLen
 		o.Started = ran.Started

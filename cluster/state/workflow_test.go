@@ -76,6 +76,9 @@ func (g *generator) flowCommand() command.Command {
 	case "start":
 		c := &command.StartRun{Namespace: ns, Workflow: name, ID: g.runID(), Meta: g.data("meta", "{}", queue.MaxRunMeta),
 			LogicalDate: int64(rapid.IntRange(0, 5).Draw(g.t, "logical"))}
+		if g.pick("run files", "no", "yes") == "yes" {
+			c.Files = []queue.File{{Name: "in", Digest: "sha256:07", Size: 7}}
+		}
 		if other := g.pick("backfill", "", "", "", "b", "b", command.MapQueuePrefix+"a", command.MapQueuePrefix+"b"); other != "" {
 			c.Backfill, c.BackfillRuns = other, uint32(rapid.IntRange(1, 2).Draw(g.t, "laneruns"))
 		}

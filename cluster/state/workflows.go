@@ -104,6 +104,9 @@ func (ws *workflows) enqueue(c *command.StartRun, parent runCode) (*run, *comman
 	}
 	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: ws.entry.Now, plan: p}
 	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, ticket: ws.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
+	if len(c.Files) > 0 {
+		r.holds = append(r.holds, ws.blobs.RetainFiles(r.id, r.namespace, c.Files))
+	}
 	doc.Live++
 	code.retain()
 	ws.runTable.byID[r.id] = r

@@ -84,7 +84,7 @@ func (c *testCluster) module(name, tasks string) {
 		c.t.Fatal(err)
 	}
 	digest := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(tasks))) // other tasks make a new version
-	put := &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: name, Digest: digest, Body: fmt.Appendf(nil, `{"tasks":%s}`, tasks)}
+	put := &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: name, Digest: digest, Body: fmt.Appendf(nil, `{"kind":"command","tasks":%s}`, tasks)}
 	for _, t := range list {
 		put.Attributes.Tasks = append(put.Attributes.Tasks, t.Name)
 	}
@@ -109,3 +109,5 @@ func (c *testCluster) workflow(s *Submitter, name, definition string) {
 		c.do(cmd)
 	}
 }
+
+func (*testCluster) KeepBlob(context.Context, string, bool) (bool, error) { return true, nil }

@@ -80,6 +80,10 @@ func (s *Submitter) mapRun(ctx context.Context, node *queue.View, labels []byte,
 	if err := r.checkMapItems(ctx, m.Items); err != nil {
 		return nil, err
 	}
+	r.leaves[leaf].call.Blobs, err = r.files.claimItems(ctx, m.Items) // the call itself has no arguments
+	if err != nil {
+		return nil, err
+	}
 	return r, r.emit(leaf, &workflow.Node{Name: "map", Kind: workflow.Map, From: workflow.NoNode, InputMode: workflow.InputCall, Size: uint32(len(m.Items))})
 }
 

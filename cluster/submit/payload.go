@@ -41,6 +41,9 @@ func payloadOf(c *wire.Call, d *taskDefaults, l *Limits) (queue.Payload, error) 
 			return p, fieldError("argv", "cannot be stored: "+err.Error())
 		}
 	}
+	if err := setProgramOptions(&p, c); err != nil {
+		return p, err
+	}
 	if n := int64(len(c.Input) + len(c.Args) + len(c.Kwargs)); n > l.Value {
 		return p, Refuse(wire.CodeTooLarge, "the arguments have %d bytes; the limit is %d. Pass a reference to large data, such as a URL", n, l.Value)
 	}
@@ -78,8 +81,8 @@ func redactOf(c *wire.Call, d *taskDefaults) ([]byte, error) {
 	paths := slices.Clip(c.Redact)
 	for i, path := range c.Redact {
 		first, _, _ := strings.Cut(path, ".")
-		if len(path) > MaxLabel || first != "args" && first != "kwargs" && first != "input" && first != "argv" {
-			return nil, fieldError("redact["+strconv.Itoa(i)+"]", `invalid path: start with args, kwargs, input or argv, such as "kwargs.password", "args.0" or "input"`)
+		if len(path) > MaxLabel || !slices.Contains([]string{"args", "kwargs", "input", "argv", "env"}, first) {
+			return nil, fieldError("redact["+strconv.Itoa(i)+"]", `invalid path: start with args, kwargs, input, argv or env, such as "kwargs.password" or "args.0"`)
 		}
 		if d != nil {
 			paths = append(paths, slices.DeleteFunc(d.params.Aliases(path), func(alias string) bool { return slices.Contains(paths, alias) })...)

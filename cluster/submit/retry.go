@@ -36,8 +36,13 @@ func (b *Batch) AddRetry(failed *queue.Detail, version uint32) error {
 	if err := b.changeVersion(&r, version); err != nil {
 		return err
 	}
+	files, err := queue.ParseFiles(r.payload.Files)
+	if err != nil {
+		return err
+	}
+	r.call.Blobs = queue.DigestsOf(files)
 	if r.payload.Blob != "" {
-		r.call.Blobs = []string{r.payload.Blob}
+		r.call.Blobs = append(r.call.Blobs, r.payload.Blob)
 	}
 	r.payload.Headers = b.trace.AddTo(r.payload.Headers)
 	r.call.Spec = b.addSpec(&r.spec)

@@ -58,6 +58,7 @@ type submission struct {
 	clients   []*queue.ClientID
 	unnamed   bool // some calls have no id from the client
 	calls     command.Calls
+	files     fileClaims
 
 	// specs finds specs by their encoding, once there are several calls.
 	specs   map[string]uint32
@@ -86,7 +87,7 @@ func (s *Submitter) newSubmission(in scope) *submission {
 	if in.inherited == nil {
 		in.inherited = &inheritance{}
 	}
-	return &submission{scope: in, submitter: s, first: NewID()}
+	return &submission{scope: in, submitter: s, first: NewID(), files: fileClaims{submitter: s, namespace: in.namespace}}
 }
 
 // add checks a call and appends it. Nothing of it aliases the body it was read from.
@@ -146,15 +147,19 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if err != nil {
 		return call, err
 	}
+	if err := b.checkCommandOptions(c, &p); err != nil {
+		return call, err
+	}
 	p.Overrides = overrides
 	p.Raw, p.Bytes = p.Raw || stdin == "raw", p.Bytes || stdin == "base64"
 	if !b.trace.IsZero() {
 		p.Headers = b.trace.Continue(p.Headers)
 	}
-	call.Blobs, err = b.storeLargeArguments(ctx, &p)
+	call.Blobs, err = b.storeBlobs(ctx, c, &p)
 	if err != nil {
 		return call, err
 	}
+	own += 2 * len(p.Files) // they are never inherited, and the call also lists their digests
 	specs := len(b.calls.Specs)
 	call.Spec = b.addSpec(&spec)
 	if len(b.calls.Specs) > specs {
@@ -236,6 +241,16 @@ func (b *submission) queueTTL(name string) *wire.Duration {
 		}
 	}
 	return b.ttl
+}
+
+// storeBlobs returns the blobs of a call's files and arguments, once a majority of servers has them.
+func (b *submission) storeBlobs(ctx context.Context, c *wire.Call, p *queue.Payload) ([]string, error) {
+	files, err := b.files.claim(ctx, c.Files)
+	if err != nil {
+		return nil, err
+	}
+	arguments, err := b.storeLargeArguments(ctx, p)
+	return append(arguments, files...), err
 }
 
 // storeLargeArguments moves an input or arguments that are too large for a command into a

@@ -34,6 +34,7 @@ type Cluster interface {
 	// Put stores a blob, and returns once a majority of servers has it on disk. If want is
 	// not empty, the blob must have this digest.
 	Put(ctx context.Context, body io.Reader, want string) (digest string, size int64, err error)
+	Blobs
 	Quotas
 }
 
@@ -52,11 +53,14 @@ type Config struct {
 	// Builtin makes sure that the cluster has the module of a built-in task. It
 	// returns false if there is no such task. Without it, there are none.
 	Builtin func(ctx context.Context, task string) (bool, error)
+	// UploadedElsewhere reports whether another server knows of a recent upload. It can be nil.
+	UploadedElsewhere func(ctx context.Context, namespace, digest string) bool
 }
 
 // Limits holds the limits that operators can change. A value of 0 stands for the default.
 type Limits struct {
-	Value       int64         // bytes of an input or a blob; 64 MiB by default
+	Value       int64         // bytes of an input; 64 MiB by default
+	Files       int64         // bytes of the files of a request; 1 GiB by default
 	Memory      int64         // bytes of memory for an attempt; 2 GiB by default
 	TaskTimeout time.Duration // timeout of an attempt; 24 h by default
 	Requests    int64         // bytes of all large requests in memory; 256 MiB by default
@@ -66,6 +70,7 @@ const defaultTaskTimeout = 24 * time.Hour
 
 func (l *Limits) defaults() {
 	l.Value = cmp.Or(l.Value, 64<<20)
+	l.Files = cmp.Or(l.Files, 1<<30)
 	l.Memory = cmp.Or(l.Memory, 2<<30)
 	l.TaskTimeout = cmp.Or(l.TaskTimeout, defaultTaskTimeout)
 	l.Requests = cmp.Or(l.Requests, 256<<20)
@@ -95,7 +100,7 @@ func New(cfg Config) *Submitter {
 		cfg.Builtin = func(context.Context, string) (bool, error) { return false, nil }
 	}
 	return &Submitter{cluster: cfg.Cluster, log: cfg.Log, limits: cfg.Limits, builtin: cfg.Builtin, checking: make(chan struct{}, 1),
-		UploadQuota: &UploadQuota{quotas: cfg.Cluster}, Memory: &MemoryBudget{max: cfg.Limits.Requests}}
+		UploadQuota: &UploadQuota{quotas: cfg.Cluster, elsewhere: cfg.UploadedElsewhere}, Memory: &MemoryBudget{max: cfg.Limits.Requests}}
 }
 
 // Limits returns the limits with their defaults.

@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,8 +17,9 @@ import (
 // a blob only when something refers to it, and the bytes are on disk before any command. So each
 // server counts the uploads that it stores, whichever server has received them.
 type UploadQuota struct {
-	quotas Quotas
-	ledger uploadLedger
+	quotas    Quotas
+	ledger    uploadLedger
+	elsewhere func(ctx context.Context, namespace, digest string) bool // see Config.UploadedElsewhere
 }
 
 // CheckUpload refuses any upload of a namespace that has used up its bytes.
@@ -45,8 +47,14 @@ func (u *UploadQuota) Admit(namespace string, digest func() string) error {
 	return refused
 }
 
-// Add records an uploaded blob until the quota counts it.
+// Add records an upload that a majority of servers has stored, until the quota counts it.
 func (u *UploadQuota) Add(namespace, digest string, size int64) {
+	u.AddCopy(namespace, digest, size)
+	u.ledger.markReplicated(namespace, digest)
+}
+
+// AddCopy works like Add for an upload to another server, which can still fail to reach a majority.
+func (u *UploadQuota) AddCopy(namespace, digest string, size int64) {
 	if !u.quotas.BlobCounted(namespace, digest) {
 		u.ledger.add(namespace, digest, size, time.Now(), u.countedIn(namespace))
 	}
@@ -123,8 +131,9 @@ type spaceUploads struct {
 }
 
 type uploaded struct {
-	bytes int64
-	at    time.Time
+	bytes      int64
+	at         time.Time
+	replicated bool // a majority of servers has it
 }
 
 const (
@@ -150,7 +159,7 @@ func (l *uploadLedger) add(namespace, digest string, size int64, now time.Time, 
 		l.of[namespace] = u
 	}
 	u.newest = now
-	x := uploaded{max(size, leastUpload), now}
+	x := uploaded{bytes: max(size, leastUpload), at: now}
 	u.bytes += x.bytes - u.blobs[digest].bytes
 	u.blobs[digest] = x
 	if len(u.blobs) >= u.tidyAt {
@@ -198,8 +207,28 @@ func (l *uploadLedger) tidy(namespace string, now time.Time, counted func(digest
 
 // has reports whether the ledger lists a blob.
 func (l *uploadLedger) has(namespace, digest string) bool {
+	_, ok := l.find(namespace, digest)
+	return ok
+}
+
+func (l *uploadLedger) find(namespace, digest string) (x uploaded, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if u := l.of[namespace]; u != nil {
+		x, ok = u.blobs[digest]
+	}
+	return x, ok
+}
+
+func (l *uploadLedger) markReplicated(namespace, digest string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	u := l.of[namespace]
-	return u != nil && u.blobs[digest].bytes > 0
+	if u == nil {
+		return
+	}
+	if x, ok := u.blobs[digest]; ok {
+		x.replicated = true
+		u.blobs[digest] = x
+	}
 }

@@ -129,6 +129,11 @@ func (w *Workflow) addNode(ctx context.Context, s *definition.Node) error {
 		return err
 	}
 	n := command.GraphNode{Node: s.Node, Call: g.leaves[at].call, Decide: s.Ask, Past: s.Past, Deadline: s.Deadline, Outlets: s.Outlets, Starts: starts}
+	files, err := g.files.claim(ctx, s.Files)
+	if err != nil {
+		return err
+	}
+	n.Call.Blobs = append(n.Call.Blobs, files...)
 	if s.Rules != nil {
 		n.Logic, err = json.Marshal(s.Rules)
 		if err != nil {

@@ -26,6 +26,7 @@ type WorkflowRunMeta struct {
 	Workflow          string            `json:"workflow"`
 	Type              string            `json:"type"`
 	Params            json.RawMessage   `json:"params,omitempty"`
+	Files             map[string]string `json:"files,omitempty"`
 	Labels            map[string]string `json:"labels,omitempty"`
 	LogicalDate       wire.Time         `json:"logical_date,omitzero"`
 	DataIntervalStart wire.Time         `json:"data_interval_start,omitzero"`
@@ -71,7 +72,7 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 	if err != nil {
 		return nil, err
 	}
-	m := WorkflowRunMeta{Workflow: d.Name, Type: "manual", StartedBy: user, Labels: in.Labels,
+	m := WorkflowRunMeta{Workflow: d.Name, Type: "manual", StartedBy: user, Labels: in.Labels, Files: in.Files,
 		Note: in.Note, LogicalDate: wire.Time{Time: time.Now().UTC()}, Trace: tracing.Of(ctx).Headers()}
 	m.Params, err = schema.Check(doc.Params, in.Params)
 	if err != nil {
@@ -87,9 +88,13 @@ func (s *Submitter) StartRun(ctx context.Context, d *command.Document, in *wire.
 	case len(in.Labels) > MaxLabels:
 		return nil, fieldError("labels", "more than "+strconv.Itoa(MaxLabels))
 	}
+	claims := fileClaims{submitter: s, namespace: d.Namespace}
+	if _, err := claims.claim(ctx, in.Files); err != nil {
+		return nil, err
+	}
 	meta, err := m.encode()
 	return &command.StartRun{Namespace: d.Namespace, Workflow: d.Name, Version: uint32(in.Version),
-		ID: NewRunID(), LogicalDate: m.LogicalDate.UnixNano(), Meta: meta}, err
+		ID: NewRunID(), LogicalDate: m.LogicalDate.UnixNano(), Meta: meta, Files: queue.SortedFiles(in.Files)}, err
 }
 
 // setDates sets the logical date, and the data interval that belongs to it by the schedule

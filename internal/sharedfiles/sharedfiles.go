@@ -1,4 +1,4 @@
-// Package sharedfiles has the format in which the steps of a workflow run pass on their files.
+// Package sharedfiles has the format in which files reach an attempt, and in which the steps of a workflow run share them.
 //
 // A layer contains what one attempt has changed. It is a sequence of changes, each a line of JSON that is followed by the
 // content of its file. The files of a run are the result of all its layers, in order. See docs/abi.md.
@@ -19,6 +19,7 @@ import (
 const (
 	MaxLayer   = 64 << 20 // in bytes
 	MaxChanges = 10_000   // in one layer
+	maxFile    = 1 << 40  // in bytes; it keeps offsets from overflowing
 	maxLine    = 32 << 10 // in bytes
 	maxListed  = 100_000  // paths in a Listing
 )
@@ -31,6 +32,7 @@ type Change struct {
 	Modified int64  `json:"modified,omitempty"` // of a file, in nanoseconds since 1970
 	Folder   bool   `json:"folder,omitempty"`
 	Deleted  bool   `json:"deleted,omitempty"`
+	Input    bool   `json:"input,omitempty"` // a file of the attempt's own call; no layer has one
 }
 
 // Line returns the bytes that precede the content.
@@ -51,7 +53,7 @@ func Read(from io.Reader, each func(c *Change, offset int64, content io.Reader) 
 			return fmt.Errorf("read a change of a file: %w", err)
 		}
 		var c Change
-		if json.Unmarshal(line, &c) != nil || len(c.Path) < 2 || c.Path != path.Join("/", c.Path) || c.Size < 0 || c.Size > MaxLayer {
+		if json.Unmarshal(line, &c) != nil || len(c.Path) < 2 || c.Path != path.Join("/", c.Path) || c.Size < 0 || c.Size > maxFile {
 			return fmt.Errorf("invalid change of a file: %.100q", line)
 		}
 		content := &io.LimitedReader{R: r, N: c.Size}
@@ -68,7 +70,10 @@ func Read(from io.Reader, each func(c *Change, offset int64, content io.Reader) 
 // Check returns an error if a layer is invalid, or has too many changes.
 func Check(layer io.Reader) error {
 	n := 0
-	return Read(layer, func(*Change, int64, io.Reader) error {
+	return Read(layer, func(c *Change, _ int64, _ io.Reader) error {
+		if c.Input {
+			return fmt.Errorf("invalid change of the file %.100q: only the host can set input", c.Path)
+		}
 		n++
 		if n > MaxChanges {
 			return fmt.Errorf("an attempt can change at most %d shared files: delete those that later steps do not need", MaxChanges)
@@ -98,23 +103,26 @@ var ErrTooMany = fmt.Errorf("the run has more than %d files and folders", maxLis
 
 // Add adds the next layer.
 func (l *Listing) Add(digest string, layer io.Reader) error {
+	return Read(layer, func(c *Change, offset int64, _ io.Reader) error { return l.AddChange(c, digest, offset) })
+}
+
+// AddChange adds one change, whose content is at an offset in a blob.
+func (l *Listing) AddChange(c *Change, digest string, offset int64) error {
 	if l.last == nil {
 		l.last, l.emptied, l.asFolder = map[string]File{}, map[string]int{}, map[string]int{}
 	}
-	return Read(layer, func(c *Change, offset int64, _ io.Reader) error {
-		l.changes++
-		l.last[c.Path] = File{*c, digest, offset, l.changes}
-		if !c.Folder {
-			l.emptied[c.Path] = l.changes
-		}
-		for dir := path.Dir(c.Path); dir != "/" && !c.Deleted; dir = path.Dir(dir) {
-			l.asFolder[dir] = l.changes
-		}
-		if len(l.last)+len(l.asFolder) > maxListed {
-			return ErrTooMany
-		}
-		return nil
-	})
+	l.changes++
+	l.last[c.Path] = File{*c, digest, offset, l.changes}
+	if !c.Folder {
+		l.emptied[c.Path] = l.changes
+	}
+	for dir := path.Dir(c.Path); dir != "/" && !c.Deleted; dir = path.Dir(dir) {
+		l.asFolder[dir] = l.changes
+	}
+	if len(l.last)+len(l.asFolder) > maxListed {
+		return ErrTooMany
+	}
+	return nil
 }
 
 // Files returns the files, ordered by their paths.

@@ -133,13 +133,12 @@ func (t touching) File(ctx context.Context, digest string) (string, error) {
 	return t.Store.File(ctx, digest)
 }
 
-// Values implements worker.Blobs.
+// Values implements worker.Blobs and worker.Files.
 type Values struct{ Store *Store }
 
 // Get implements worker.Blobs.
 func (v Values) Get(ctx context.Context, digest string) ([]byte, error) {
-	_ = v.Store.Local.Touch(digest) // it may be needed again soon
-	r, size, err := v.Store.Open(ctx, digest)
+	r, size, err := v.Open(ctx, digest)
 	if err != nil {
 		return nil, err
 	}
@@ -154,3 +153,18 @@ func (v Values) Put(ctx context.Context, value []byte) (string, error) {
 	digest, _, err := v.Store.Put(ctx, bytes.NewReader(value), "")
 	return digest, err
 }
+
+// Open implements worker.Files.
+func (v Values) Open(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
+	_ = v.Store.Local.Touch(digest) // it may be needed again soon
+	return v.Store.Open(ctx, digest)
+}
+
+// Write implements worker.Files.
+func (v Values) Write(ctx context.Context, content io.Reader) (string, error) {
+	info, err := v.Store.Local.Put(ctx, content, "", v.Store.limit)
+	return info.Digest, err
+}
+
+// Ensure implements worker.Files.
+func (v Values) Ensure(ctx context.Context, digest string) error { return v.Store.Ensure(ctx, digest) }

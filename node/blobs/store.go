@@ -104,6 +104,22 @@ func (b *Store) KeepAll(ctx context.Context, value []byte) (string, error) {
 	return digest, err
 }
 
+// Keep protects a blob from Sweep for a while, and reports whether any server has it. With replicate, it returns once a
+// majority has it.
+func (b *Store) Keep(ctx context.Context, digest string, replicate bool) (bool, error) {
+	err := b.Local.Touch(digest)
+	if errors.Is(err, blob.ErrNotFound) {
+		err = b.Fetch(ctx, digest)
+	}
+	if errors.Is(err, blob.ErrNotFound) {
+		return false, nil
+	}
+	if err == nil && replicate {
+		err = b.Ensure(ctx, digest)
+	}
+	return err == nil, APIError(err)
+}
+
 // HasValue implements replica.Values.
 func (b *Store) HasValue(digest string) bool { return b.Local.Touch(digest) == nil }
 

@@ -134,6 +134,11 @@ func (s *Server) Put(ctx context.Context, body io.Reader, want string) (string, 
 	return s.Blobs.Put(ctx, body, want)
 }
 
+// KeepBlob implements submit.Blobs.
+func (s *Server) KeepBlob(ctx context.Context, digest string, replicate bool) (bool, error) {
+	return s.Blobs.Keep(ctx, digest, replicate)
+}
+
 // Open reads a blob, from another server if necessary.
 func (s *Server) Open(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
 	return s.Blobs.Open(ctx, digest)

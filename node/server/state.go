@@ -66,7 +66,7 @@ func (s State) BlobReadable(namespace, digest string, unused bool) bool {
 }
 
 // SharedFiles implements runs.RunReader.
-func (s State) SharedFiles(run queue.ID) []string { return s.Machine().SharedFiles(run) }
+func (s State) SharedFiles(run queue.ID) *queue.SharedFiles { return s.Machine().SharedFiles(run) }
 
 // BlobCounted implements modules.Blobs.
 func (s State) BlobCounted(namespace, digest string) bool {

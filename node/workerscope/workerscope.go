@@ -72,7 +72,7 @@ func (g *Guard) Pushed(ctx context.Context, namespace string, stored blob.Info) 
 	if scope := peer.ScopeFrom(ctx); scope != nil {
 		g.uploadsOf(scope).Add(stored.Digest, stored.Size)
 	} else if namespace != "" {
-		g.uploads.Add(namespace, stored.Digest, stored.Size)
+		g.uploads.AddCopy(namespace, stored.Digest, stored.Size)
 	}
 }
 

@@ -205,6 +205,17 @@ func TestWorker_cannotEndTheTasksOfOthers(t *testing.T) {
 }
 
 func TestWorker_readsOnlyTheBlobsOfItsNamespaces(t *testing.T) {
+	t.Parallel()
+	for name, report := range map[string]func(o *queue.Outcome, digest string){
+		"result": func(o *queue.Outcome, digest string) { o.Blob = digest },
+		"output": func(o *queue.Outcome, digest string) { o.Artifacts.Files = []queue.File{{Name: "a", Digest: digest}} },
+		"stdout": func(o *queue.Outcome, digest string) { o.Artifacts.StdoutBlob = digest },
+	} {
+		t.Run(name, func(t *testing.T) { checkReportedBlobs(t, report) })
+	}
+}
+
+func checkReportedBlobs(t *testing.T, addBlob func(o *queue.Outcome, digest string)) {
 	r := newRogue(t)
 	own, foreign, unused, assigned := r.store("own"), r.store("foreign"), r.store("unused"), r.store("assigned")
 	r.submit("hr", 1, queue.Payload{}, own)
@@ -228,7 +239,9 @@ func TestWorker_readsOnlyTheBlobsOfItsNamespaces(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, a := range push.Assignments {
-			report.Results = append(report.Results, workerproto.Result{ID: a.ID, Fence: a.Fence, Outcome: queue.Outcome{OK: true, Blob: results[a.ID]}})
+			outcome := queue.Outcome{OK: true}
+			addBlob(&outcome, results[a.ID])
+			report.Results = append(report.Results, workerproto.Result{ID: a.ID, Fence: a.Fence, Outcome: outcome})
 		}
 	}
 	if _, err := conn.Report(t.Context(), report); err != nil {

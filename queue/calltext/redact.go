@@ -21,11 +21,14 @@ func Redacted(p *queue.Payload) *queue.Payload {
 	var paths []string
 	err := json.Unmarshal(p.Redact, &paths)
 	if err != nil {
-		shown.Argv = nil
+		shown.Argv, shown.Env = nil, nil
 	}
 	for _, path := range paths {
 		if rest, ok := strings.CutPrefix(path, "argv"); ok {
 			shown.Argv = hide(shown.Argv, strings.TrimPrefix(rest, "."), "["+mask+"]")
+		}
+		if rest, ok := strings.CutPrefix(path, "env"); ok {
+			shown.Env = hideVariable(shown.Env, strings.TrimPrefix(rest, "."))
 		}
 	}
 	if err != nil || p.Blob != "" { // too large to search for single values
@@ -49,6 +52,21 @@ func Redacted(p *queue.Payload) *queue.Payload {
 		}
 	}
 	return &shown
+}
+
+// hideVariable masks an environment variable, whose name can contain dots. An empty name masks all.
+func hideVariable(encoded []byte, hidden string) []byte {
+	var env map[string]json.RawMessage
+	if json.Unmarshal(encoded, &env) != nil {
+		return nil
+	}
+	for name := range env { // order: encoding sorts the names
+		if hidden == "" || name == hidden {
+			env[name] = json.RawMessage(mask)
+		}
+	}
+	encoded, _ = json.Marshal(env) // it was just decoded
+	return encoded
 }
 
 // hide replaces the value at a path with the mask. An empty path hides

@@ -98,6 +98,12 @@ type Attempt struct {
 	Answered  bool // the parent replies to host calls
 	Shares    bool // the task's run shares files
 	Inspect   bool // only show the function at the end of Record; it can reach nothing outside
+	// Files reports that the call has files or outputs.
+	Files bool
+	// Env contains a command's environment variables as NAME=VALUE. A NUL byte ends each one.
+	Env []byte
+	// ExitCodes has one byte for each exit code with which a command succeeds. Empty stands for 0.
+	ExitCodes []byte
 }
 
 const (
@@ -109,24 +115,29 @@ const (
 	flagLoad
 	flagShares
 	flagInspect
+	flagFiles
 )
 
 // Size returns an upper limit for the number of bytes that Append adds.
-func (a *Attempt) Size() int { return len(a.Input) + len(a.Record) + len(a.Task) + len(a.Args) + 128 }
+func (a *Attempt) Size() int {
+	return len(a.Input) + len(a.Record) + len(a.Task) + len(a.Args) + len(a.Env) + len(a.ExitCodes) + 128
+}
 
 // Append adds the attempt to a frame of kind KindAttempts.
 func (a *Attempt) Append(b []byte) []byte {
-	var flags byte
-	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares, a.Inspect} {
+	var flags uint64
+	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares, a.Inspect, a.Files} {
 		if on {
 			flags |= 1 << i
 		}
 	}
-	b = append(b, flags)
+	b = binary.AppendUvarint(b, flags)
 	b = binary.AppendUvarint(b, a.Seq)
 	b = append(b, a.ID[:]...)
 	b = appendBytes(b, a.Task)
 	b = appendBytes(b, a.Args)
+	b = appendBytes(b, a.Env)
+	b = appendBytes(b, a.ExitCodes)
 	for _, v := range [...]int64{a.Number, a.Timeout, a.Soft, a.CPU, a.Memory, a.MaxOutput, a.MaxLog} {
 		b = appendInt(b, v)
 	}
@@ -144,16 +155,18 @@ func DecodeAttempts(b []byte, to []Attempt) ([]Attempt, error) {
 			d.fail("too many attempts")
 			break
 		}
-		flags := d.byte("attempt flags")
+		flags := d.uint("attempt flags")
 		a := Attempt{
 			Describe: flags&flagDescribe != 0, StreamLog: flags&flagStreamLog != 0,
 			Progress: flags&flagProgress != 0, Flush: flags&flagFlush != 0, Answered: flags&flagAnswered != 0,
-			Load: flags&flagLoad != 0, Shares: flags&flagShares != 0, Inspect: flags&flagInspect != 0,
+			Load: flags&flagLoad != 0, Shares: flags&flagShares != 0, Inspect: flags&flagInspect != 0, Files: flags&flagFiles != 0,
 		}
 		a.Seq = d.uint("attempt seq")
 		d.fixed("attempt id", a.ID[:])
 		a.Task = string(d.bytes("attempt task", maxTask))
 		a.Args = d.bytes("attempt arguments", MaxFrame)
+		a.Env = d.bytes("attempt environment", MaxFrame)
+		a.ExitCodes = d.bytes("attempt exit codes", MaxFrame)
 		for _, v := range [...]*int64{&a.Number, &a.Timeout, &a.Soft, &a.CPU, &a.Memory, &a.MaxOutput, &a.MaxLog} {
 			*v = d.int("attempt number")
 		}

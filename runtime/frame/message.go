@@ -61,8 +61,8 @@ type Exit byte
 // Values of Exit. If the child dies with the attempt, for example at the
 // deadline, the parent determines the outcome.
 const (
-	ExitOK          Exit = iota + 1 // Output is the result
-	ExitCode                        // Code is the guest's exit code, which is not 0
+	ExitOK          Exit = iota + 1 // Output is the result, and Code the exit code of a command
+	ExitCode                        // Code is the guest's exit code, which does not mean success
 	ExitTrap                        // Message and Trace describe the trap
 	ExitStack                       // stack overflow
 	ExitMemory                      // the guest failed after it was refused more memory

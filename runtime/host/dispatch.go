@@ -3,6 +3,7 @@ package host
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -191,6 +192,7 @@ func message(j *job) frame.Attempt {
 		Memory: a.memory(), MaxOutput: a.maxOutput(), MaxLog: a.maxLog(),
 		Describe: j.describe, StreamLog: a.OnLog != nil, Progress: a.OnProgress != nil, Flush: a.AtMostOnce, Answered: a.OnHostCall != nil,
 		Shares: a.SharesFiles, Record: a.Record, Inspect: a.Inspect,
+		Files: a.UsesFiles, Env: encodeEnv(a.Env), ExitCodes: a.ExitCodes,
 	}
 }
 
@@ -199,6 +201,17 @@ func (a *Attempt) args() []byte {
 	b := append([]byte(cmp.Or(a.Module.Name, unnamed)), 0)
 	for _, arg := range a.Args {
 		b = append(append(b, arg...), 0)
+	}
+	return b
+}
+
+// encodeEnv encodes a command's environment variables for its sandbox, ordered by name.
+func encodeEnv(env map[string]string) (b []byte) {
+	if len(env) == 0 {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		b = append(b, name+"="+env[name]+"\x00"...)
 	}
 	return b
 }

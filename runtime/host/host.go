@@ -163,6 +163,7 @@ const (
 	OutputJSON   = "json"
 	OutputText   = "text"
 	OutputBase64 = "base64" // a string that encodes arbitrary bytes
+	OutputFile   = "file"   // no result; only stdout is kept
 )
 
 // Attempt describes one attempt to run. Do not change it after Submit.
@@ -197,6 +198,12 @@ type Attempt struct {
 	AtMostOnce bool
 	// SharesFiles lets the attempt read and change the files of its run, with host calls.
 	SharesFiles bool
+	// UsesFiles lets it read the files of its call and offer its outputs, in the same way.
+	UsesFiles bool
+	// Env has the environment variables of a command, as queue.CheckEnv accepts them.
+	Env map[string]string
+	// ExitCodes lists the exit codes with which a command succeeds. Empty stands for 0.
+	ExitCodes []byte
 	// OnLog and OnProgress are called from the host's goroutine, before done.
 	// They must not block, and can keep the slice.
 	OnLog, OnProgress func([]byte)

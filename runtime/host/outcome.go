@@ -17,6 +17,42 @@ import (
 
 // outcome converts a child's result to the outcome for the queue.
 func outcome(a *Attempt, r *frame.Result) queue.Outcome {
+	o := resultOrError(a, r)
+	if a.Module.Kind != KindCommand {
+		return o
+	}
+	exited := r.Exit == frame.ExitOK || r.Exit == frame.ExitCode || r.Code != 0
+	o.Artifacts = queue.Artifacts{Stdout: stdoutForm(a, r, o.Result), ExitCode: r.Code, Aborted: !exited}
+	if o.Artifacts.Stdout == queue.StdoutOwn {
+		o.Artifacts.StdoutData = r.Output
+	}
+	return o
+}
+
+// stdoutForm returns how the stdout of a command follows from the result that render has made of it, if it does.
+func stdoutForm(a *Attempt, r *frame.Result, result []byte) queue.StdoutForm {
+	line, hasNewline := bytes.CutSuffix(r.Output, []byte{'\n'})
+	isQuoted := len(result) > len(r.Output) // JSON is only trimmed
+	switch {
+	case r.Exit == frame.ExitOutput:
+		return queue.StdoutDropped
+	case result == nil, a.UsesFiles, a.SharesFiles: // a problem with the files can still cost the result
+		return queue.StdoutOwn
+	case a.Output == OutputBase64:
+		return queue.StdoutBase64
+	case isQuoted && hasNewline:
+		return queue.StdoutTextLine
+	case isQuoted:
+		return queue.StdoutText
+	case len(result) == len(r.Output):
+		return queue.StdoutJSON
+	case len(result) == len(line) && hasNewline:
+		return queue.StdoutJSONLine
+	}
+	return queue.StdoutOwn
+}
+
+func resultOrError(a *Attempt, r *frame.Result) queue.Outcome {
 	o := queue.Outcome{
 		Usage:   queue.Usage{WallNanos: r.Wall, CPUNanos: r.CPU, MemoryBytes: r.Memory},
 		Log:     r.Tail,
@@ -215,11 +251,14 @@ var errLong = errors.New("the result is too large")
 // render converts the guest's output to the JSON text of a result, with at most
 // the given number of bytes.
 func render(mode string, out []byte, limit int64) ([]byte, error) {
+	if mode == OutputFile {
+		return nil, nil
+	}
 	if mode == OutputBase64 {
 		return encode(out, limit)
 	}
 	if !utf8.Valid(out) {
-		return nil, fmt.Errorf("the output is not valid UTF-8: for binary output, call the task with output: \"base64\"")
+		return nil, fmt.Errorf("the output is not valid UTF-8: for binary output, call the task with output: \"file\" and download its stdout")
 	}
 	body := bytes.TrimSpace(out)
 	switch mode {

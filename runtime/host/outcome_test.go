@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -224,6 +225,22 @@ func FuzzGuestFailure(f *testing.F) {
 		peakmem.Check(t, 1<<20+queue.DecodedSize*int64(len(b)), func() { e = guestFailure(b) })
 		if !isTypeName(e.Type) || !utf8.ValidString(e.Message) || e.After < 0 || e.After > int64(maxAfter) {
 			t.Fatalf("%+v", e)
+		}
+	})
+}
+
+// FuzzStdout checks that the stdout of a command can be restored from its outcome, byte by byte.
+func FuzzStdout(f *testing.F) {
+	for _, stdout := range []string{"", "\n", "1", "1\n", " 1", "1\n\n", "null", `"a"`, "\"a\"\n", "a\n", "a\r\n\n", "\\\"\b\f\x00\x7f/é\u2028\ufffd", "\xff", "{"} {
+		f.Add([]byte(stdout))
+	}
+	f.Fuzz(func(t *testing.T, stdout []byte) {
+		for _, mode := range []string{OutputAuto, OutputJSON, OutputText, OutputBase64, OutputFile} {
+			o := outcome(&Attempt{Module: Module{Kind: KindCommand}, Output: mode}, &frame.Result{Exit: frame.ExitOK, Output: stdout})
+			restored, _ := (&queue.Detail{Result: o.Result, Artifacts: o.Artifacts}).Stdout(nil)
+			if got, err := io.ReadAll(restored); err != nil || !bytes.Equal(got, stdout) {
+				t.Errorf("%s: got %q, %v; want %q", mode, got, err, stdout)
+			}
 		}
 	})
 }

@@ -93,7 +93,7 @@ func (c *continuation) run(mod api.Module) error {
 	if err := c.markers.begin(&c.record); err != nil {
 		return err
 	}
-	return c.r.withSharedFiles(func() error {
+	return c.r.withFiles(func() error {
 		err := c.enter()
 		for ; c.returns && errors.Is(err, errReturned(abi.Waiting)); err = c.r.enter(mod, resumeExport) {
 			c.returns = false
@@ -298,9 +298,6 @@ func (c *continuation) continueAfterWait(compare bool) {
 			return
 		}
 		r.image.behind -= max(0, time.Now().UnixNano()-began)
-		if r.attempt.Shares { // drops the changes of an earlier start of this attempt
-			r.ask(abi.OpShared, []byte("0"))
-		}
 	}
 	r.host.waiting = c.log.Bytes(record.Envelope, r.envelope())
 }

@@ -35,6 +35,7 @@ type files struct {
 	exceeded fileLimit // empty unless the attempt was refused a file
 	count    int       // number of entries
 	next     uint64    // the last inode number or age
+	inTmp    bool      // see startOf
 }
 
 // nodeKind has the values of WASI's filetype.

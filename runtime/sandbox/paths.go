@@ -113,7 +113,20 @@ func (t *descriptors) resolve(c wasiCall, fd, path int, mode lookup) (place, err
 	if err != success {
 		return place{}, err
 	}
-	return t.files.resolve(base, name, mode)
+	return t.files.resolve(t.files.startOf(base, name), name, mode)
+}
+
+// startOf returns the directory in which a guest's lookup begins. WASI has no working directory: C, Rust and Go all turn
+// "in.svg" into "/in.svg" before they call the host. So with inTmp, everything that the root lacks is looked up in /tmp.
+func (f *files) startOf(base *node, path string) *node {
+	if !f.inTmp || base != f.root {
+		return base
+	}
+	first, _, _ := strings.Cut(path, "/")
+	if tmp := f.root.entries["tmp"]; tmp != nil && f.root.entries[first] == nil {
+		return tmp.node
+	}
+	return base
 }
 
 // existing is like resolve, but the target must exist.

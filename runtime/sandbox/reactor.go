@@ -22,6 +22,7 @@ type hostState struct {
 	failed   []byte // argument of FAIL
 	archive  []byte // answer to the next FILES
 	toldSoft bool   // the guest knows that the soft time limit has passed
+	exitCode int32  // of a command that has succeeded
 	requests sideRequests
 }
 
@@ -63,7 +64,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		}
 	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpAPI:
 		return r.ask(op, arg)
-	case abi.OpRuns, abi.OpSteps, abi.OpResult, abi.OpSetVariable, abi.OpShared, abi.OpShare:
+	case abi.OpRuns, abi.OpSteps, abi.OpResult, abi.OpSetVariable, abi.OpShared, abi.OpShare, abi.OpOffer:
 		return r.ask(op, arg)
 	case abi.OpEmit, abi.OpTrigger: // the id makes the call safe to repeat for the node
 		return r.ask(op, append([]byte(runID(r.began).String()+"\n"), arg...))
@@ -241,8 +242,11 @@ func (r *runner) envelope() []byte {
 	b = append(b, `,"deadline":"`...)
 	b = r.began.Add(time.Duration(a.Timeout)).UTC().AppendFormat(b, time.RFC3339Nano)
 	b = append(b, '"')
+	if a.Files {
+		b = append(b, `,"files":true`...)
+	}
 	if a.Shares {
-		b = append(b, `,"share_files":true`...) // Python expects it at the end
+		b = append(b, `,"share_files":true`...) // Python expects both at the end
 	}
 	b = append(b, '}')
 	r.text = b
@@ -273,6 +277,8 @@ func (r *runner) askQuietly(q *frame.HostCall) (answer []byte, err error) {
 // askFor is like ask. If the call opens a stream, it also receives the descriptor.
 func (r *runner) askFor(q *frame.HostCall) uint64 {
 	switch {
+	case r.host.requests.wait != nil && q.Op == abi.OpOffer: // only the last attempt of a task has outputs
+		return r.answer([]byte("false"))
 	case r.host.requests.wait != nil && q.Op != abi.OpShare:
 		return r.refuse(abi.CodeMoment, "this attempt has already deferred its task: return 0 now")
 	case r.attempt.Describe, r.attempt.Load:

@@ -155,7 +155,7 @@ func (r *runner) run(a *frame.Attempt) (res frame.Result, ended time.Time) {
 // begin resets everything that the previous attempt may have changed.
 func (r *runner) begin(a *frame.Attempt) {
 	r.attempt = a
-	r.stdin.b = nil
+	r.stdin = input{}
 	var to logTarget
 	if a.StreamLog {
 		to = r
@@ -215,6 +215,9 @@ func (r *runner) make(res *frame.Result) {
 		}
 	}
 	r.classifyExit(res, err)
+	if !r.reactor && res.Exit != frame.ExitOK && res.Exit != frame.ExitOutput { // a failed command keeps its stdout
+		res.Output = r.stdout.b
+	}
 	r.continuation.finish(res)
 }
 
@@ -274,6 +277,9 @@ func (r *runner) instantiate() (mod api.Module, err error) {
 		if r.attempt.Number != 1 {
 			cfg = r.config.WithEnv(envAttempt, strconv.FormatInt(r.attempt.Number, 10))
 		}
+		if len(r.attempt.Env) > 0 {
+			cfg = r.configWithEnv()
+		}
 		cfg = cfg.WithEnv(envTask, queue.ID(r.attempt.ID).String())
 	}
 	if mod, err = r.engine.rt.InstantiateModule(r.ctx, r.engine.mod, cfg); err != nil || !r.script {
@@ -288,6 +294,21 @@ func (r *runner) instantiate() (mod api.Module, err error) {
 	return mod, err
 }
 
+// configWithEnv returns a configuration with the variables of the call. It is a new one, because copies share their
+// environment, so that a later attempt could see them.
+func (r *runner) configWithEnv() wazero.ModuleConfig {
+	cfg := r.engine.base(r).WithArgs(splitAtNUL(r.attempt.Args)...)
+	for _, variable := range splitAtNUL(r.attempt.Env) {
+		name, value, _ := strings.Cut(variable, "=")
+		cfg = cfg.WithEnv(name, value)
+	}
+	return cfg.WithEnv(envAttempt, strconv.FormatInt(r.attempt.Number, 10))
+}
+
+func splitAtNUL(list []byte) []string {
+	return strings.Split(strings.TrimSuffix(string(list), "\x00"), "\x00")
+}
+
 // setArgs sets the guest's arguments. It only changes the configurations if the
 // arguments differ from the last attempt.
 func (r *runner) setArgs(args []byte) {
@@ -295,7 +316,7 @@ func (r *runner) setArgs(args []byte) {
 		return
 	}
 	r.args = bytes.Clone(args)
-	list := strings.Split(strings.TrimSuffix(string(args), "\x00"), "\x00")
+	list := splitAtNUL(args)
 	r.config, r.first = r.config.WithArgs(list...), r.first.WithArgs(list...)
 }
 
@@ -333,10 +354,29 @@ func (r *runner) call(mod api.Module) (err error) {
 	if start == nil {
 		return errMissing("_start")
 	}
-	return r.withSharedFiles(func() error {
+	return r.withFiles(func() error {
 		_, err := start.Call(r.ctx)
-		return err
+		return r.applyExitCodes(err)
 	})
+}
+
+// applyExitCodes returns nil if a command has exited with a code that its call accepts.
+func (r *runner) applyExitCodes(err error) error {
+	if len(r.attempt.ExitCodes) == 0 {
+		return err
+	}
+	var code uint32
+	if exit, exited := errors.AsType[*sys.ExitError](err); exited {
+		code = exit.ExitCode()
+	} else if err != nil {
+		return err
+	}
+	accepted := slices.ContainsFunc(r.attempt.ExitCodes, func(c byte) bool { return uint32(c) == code })
+	if !accepted {
+		return errReturned(code)
+	}
+	r.host.exitCode = int32(code)
+	return nil
 }
 
 // callReactor initializes a new instance and calls one of its entry points.
@@ -399,7 +439,7 @@ func (r *runner) enter(mod api.Module, entry string) error {
 	return nil
 }
 
-// errReturned is a result other than 0 from a reactor's entry point.
+// errReturned is a result other than 0 from a reactor's entry point, or an exit code that the call does not accept.
 type errReturned int32
 
 func (e errReturned) Error() string { return fmt.Sprintf("returned %d", int32(e)) }
@@ -418,7 +458,7 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	case r.continuation.markers.outage != "":
 		res.Exit, res.Message = frame.ExitOutage, []byte(r.continuation.markers.outage)
 	case err == nil, errors.As(err, &exit) && exit.ExitCode() == 0:
-		res.Exit = frame.ExitOK
+		res.Exit, res.Code = frame.ExitOK, r.host.exitCode
 	case divergence(err) != "":
 		res.Exit, res.Message = frame.ExitDiverged, []byte(divergence(err))
 	case errors.Is(err, errOutput):

@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,36 +11,75 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/tetratelabs/wazero/sys"
 
 	"github.com/windrow-dev/windrow/internal/sharedfiles"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
-// withSharedFiles runs a guest with the files of its run, and passes on its changes if it succeeds. A language runtime does that
-// itself, because its files are in its own memory.
-func (r *runner) withSharedFiles(guest func() error) error {
+// withFiles runs a guest with the files of its run and its call. If it succeeds, it passes on its changes and its outputs;
+// see package taskfiles. A language runtime does all that itself, because its files are in its own memory.
+func (r *runner) withFiles(guest func() error) error {
+	if (r.attempt.Shares || r.attempt.Files) && r.continuation.repeats() {
+		// A replay does not repeat the call that drops what an earlier start of this attempt has written.
+		_, _ = r.askQuietly(&frame.HostCall{Op: abi.OpShared, Data: []byte("0")}) // the worker remembers an error
+	}
 	shares := r.attempt.Shares || r.attempt.Inspect && r.continuation.log.CallFollows() // no other log begins with a call
-	if !shares || r.script {
+	if !shares && !r.attempt.Files || r.script {
 		return guest()
 	}
 	cluster := &sharedStream{r: r}
-	if err := sharedfiles.Read(cluster, r.files.apply); err != nil {
+	if err := sharedfiles.Read(cluster, r.receiveFile); errors.Is(err, errNoRoom) {
+		return err // the attempt fails as out of memory
+	} else if err != nil {
 		return r.failSharing(err)
 	}
 	before := r.files.versions()
-	err := guest()
+	err := r.inWorkingFolder(guest)
 	if exit, exited := errors.AsType[*sys.ExitError](err); err != nil && (!exited || exit.ExitCode() != 0) || r.host.failed != nil {
 		return err
 	}
 	pieces := bufio.NewWriterSize(cluster, frame.MaxHostCall)
-	if err = r.files.writeChanges(pieces, before); err == nil {
-		err = pieces.Flush()
+	if shares {
+		if err := cmp.Or(r.files.writeChanges(pieces, before), pieces.Flush()); err != nil {
+			return r.failSharing(err)
+		}
 	}
-	return r.failSharing(err)
+	if r.attempt.Files {
+		return r.failSharing(cluster.offerOutputs(pieces))
+	}
+	return nil
+}
+
+// receiveFile applies a change, and connects the call's file for stdin to a command.
+func (r *runner) receiveFile(c *sharedfiles.Change, offset int64, content io.Reader) error {
+	if err := r.files.apply(c, offset, content); err != nil {
+		return err
+	}
+	if c.Input && c.Path == queue.FileFolder+queue.StdinFile && !r.reactor {
+		p, _ := r.files.existing(c.Path)
+		p.node.opened++ // its content must survive if the guest removes it
+		r.stdin = input{file: p.node, files: r.files}
+	}
+	return nil
+}
+
+// inWorkingFolder runs a guest whose relative paths lead to /tmp if its call has files or outputs. The choice is in the
+// log, because an inspection does not know the call.
+func (r *runner) inWorkingFolder(guest func() error) error {
+	var inTmp int64
+	if r.attempt.Files {
+		inTmp = 1
+	}
+	r.files.inTmp = r.continuation.log.Number(record.Choice, inTmp) != 0
+	defer func() { r.files.inTmp = false }()
+	return guest()
 }
 
 // failSharing lets the attempt fail as if the guest had reported the error. It returns nil, as the guest would.
@@ -51,7 +91,7 @@ func (r *runner) failSharing(err error) error {
 	return nil
 }
 
-// sharedStream reads the layers of a run, and writes that of the attempt.
+// sharedStream reads the files of an attempt, and writes its layer and its outputs.
 type sharedStream struct {
 	r      *runner
 	pieces int
@@ -88,7 +128,36 @@ func (s *sharedStream) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-var errNoRoom = errors.New("the files of the run do not fit into this task: raise its memory limit")
+// offerOutputs offers each file below /tmp, and writes the content of those that the call keeps.
+func (s *sharedStream) offerOutputs(w *bufio.Writer) error {
+	all := s.r.files.versions()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		n := all[name].node
+		if n.isDir() || !strings.HasPrefix(name, queue.FileFolder) {
+			continue
+		}
+		if n.kind == kindSymlink {
+			target, _ := s.r.files.resolve(s.r.files.root, name[1:], followAlways)
+			n = cmp.Or(target.node, n)
+		}
+		if err := s.call(abi.OpOffer, (&sharedfiles.Change{Path: name, Size: n.size}).Line()); err != nil {
+			return err
+		}
+		if string(s.r.host.waiting) != "true" {
+			continue
+		}
+		if n.kind != kindFile {
+			return fmt.Errorf("cannot keep %.200q, because it is a symbolic link that leads to no file: leave it out of outputs", name)
+		}
+		s.r.files.writeContent(w, n)
+		if err := w.Flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errNoRoom = errors.New("the files do not fit into the memory of this task")
 
 // apply makes one change of a layer.
 func (f *files) apply(c *sharedfiles.Change, _ int64, content io.Reader) error {
@@ -178,10 +247,14 @@ func (f *files) writeChanges(w *bufio.Writer, before map[string]version) error {
 			_, _ = w.Write((&sharedfiles.Change{Path: name, Folder: true}).Line())
 		case n.entries == nil && now[name] != before[name]:
 			_, _ = w.Write((&sharedfiles.Change{Path: name, Size: n.size, Modified: f.time(n.mtime)}).Line())
-			for i, b := range n.blocks {
-				_, _ = w.Write(f.memory.block(b)[:min(blockSize, n.size-int64(i)*blockSize)])
-			}
+			f.writeContent(w, n)
 		}
 	}
 	return nil
+}
+
+func (f *files) writeContent(w *bufio.Writer, n *node) {
+	for i, b := range n.blocks {
+		_, _ = w.Write(f.memory.block(b)[:min(blockSize, n.size-int64(i)*blockSize)]) // Flush reports all errors
+	}
 }

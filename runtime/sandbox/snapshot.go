@@ -60,7 +60,8 @@ func (s *instanceState) store(to *record.Continuation) bool {
 
 // canSnapshot reports whether memory, globals and stack are all that the instance needs to continue.
 func canSnapshot(r *runner) bool {
-	return r.script || r.resumes && r.image.reusable(nil) && r.descriptors.pristine() && !r.attempt.Shares
+	exchangesFiles := r.attempt.Shares || r.attempt.Files
+	return r.script || r.resumes && r.image.reusable(nil) && r.descriptors.pristine() && !exchangesFiles
 }
 
 func globalValues(r *runner, mod api.Module) (values []uint64) {

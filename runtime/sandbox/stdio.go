@@ -14,14 +14,30 @@ var errOutput = errors.New("more output than allowed")
 // input is the guest's stdin.
 type input struct {
 	b []byte
+	// file replaces b if the call has a file for stdin. offset is the position in it.
+	file   *node
+	files  *files
+	offset int64
 }
 
 func (in *input) Read(p []byte) (int, error) {
+	if in.file != nil {
+		return in.readFile(p)
+	}
 	if len(in.b) == 0 {
 		return 0, io.EOF
 	}
 	n := copy(p, in.b)
 	in.b = in.b[n:]
+	return n, nil
+}
+
+func (in *input) readFile(p []byte) (int, error) {
+	if in.offset >= in.file.size {
+		return 0, io.EOF
+	}
+	n := in.files.read(in.file, p, in.offset)
+	in.offset += int64(n)
 	return n, nil
 }
 

@@ -197,6 +197,8 @@ func (w *Worker) finish(j *job, r *host.Result) {
 	w.endLog(j)
 	if w.keepOutcome(j, r, now) {
 		j.trace.end(&r.Outcome)
+	} else if j.files != nil {
+		w.slow.Go(j.files.Close)
 	}
 }
 
@@ -232,7 +234,8 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 	j.lastWord(r)
 	j.keepEnd(&r.Outcome)
 	j.outcome = &r.Outcome
-	if len(r.Outcome.Result) > queue.MaxInline || j.longLog() || j.files != nil || r.Outcome.Record != nil {
+	isLarge := len(r.Outcome.Result) > queue.MaxInline || len(r.Outcome.Artifacts.StdoutData) > queue.MaxInlineStdout
+	if isLarge || j.longLog() || j.files != nil || r.Outcome.Record != nil {
 		j.phase, j.release, j.storedAt = storing, r.Hold(), now
 		w.slow.Go(func() { w.store(j) })
 		return true

@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/taskfiles"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
@@ -58,8 +59,8 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 	rate := &callRate{}
 	w.acceptStreams(j, a, rate)
 	a.OnHostCall = func(op int32, data []byte, reply func(int64, []byte)) {
-		if op == abi.OpShared || op == abi.OpShare { // they need no server, so they have no rate limit
-			w.slow.Go(func() { reply(j.files.handle(w.ctx, w.cfg.Blobs, op, data)) })
+		if taskfiles.Handles(op) { // they need no server, so they have no rate limit
+			w.slow.Go(func() { reply(j.files.Handle(w.ctx, op, data)) })
 			return
 		}
 		every := questionEvery

@@ -31,11 +31,19 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 		return nil, err
 	}
 	s := a.Spec
+	if option := p.CommandOption(s.Output.String()); option != "" && m.Kind != host.KindCommand {
+		return nil, fmt.Errorf("%s: is only for command modules, and %s is not one", option, s.Module)
+	}
+	env, err := queue.ParseEnv(p.Env)
+	if err != nil {
+		return nil, err
+	}
 	m.Namespace, m.Name, m.Version = s.Namespace, s.Module, s.Version
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),
-		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly, SharesFiles: p.SharesFiles,
+		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly,
+		SharesFiles: p.Shared != nil, UsesFiles: p.UsesFiles(), Env: env, ExitCodes: p.ExitCodes,
 	}, nil
 }
 
@@ -107,7 +115,8 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 		digest = program
 	}
 	m, ok := w.cfg.Modules.Local(digest)
-	if !fetch && (!ok || p.Blob != "" || p.ResumeBlob != "" || p.Record != nil) {
+	needsBlobs := p.Blob != "" || p.ResumeBlob != "" || p.Record != nil || p.Files != nil
+	if !fetch && (!ok || needsBlobs) {
 		return nil, nil, false
 	}
 	if !ok {
@@ -133,8 +142,8 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 	if err != nil {
 		return nil, &fault{err: &queue.Error{Type: queue.ErrFatal, Message: err.Error()}}, true
 	}
-	if p.SharesFiles {
-		j.files = &sharedFiles{layers: p.Files}
+	if f := w.prepareFiles(ctx, j, &p); f != nil {
+		return nil, f, true
 	}
 	if j.continues {
 		return made, w.records.open(ctx, j, made, p.Record), true

@@ -90,6 +90,9 @@ func (j *job) removeSecrets(o *queue.Outcome) {
 			e.Type = secrets.Masked(e.Type)
 		}
 	}
+	if secrets.Contains(o.Artifacts.StdoutData) {
+		o.Artifacts.DropStdout()
+	}
 	if what := dataWithSecret(secrets, o); what != "" {
 		o.Fail(&queue.Error{Type: queue.ErrInvalidOutput, Message: containsSecret(what)})
 	}

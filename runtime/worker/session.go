@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/recordkey"
+	"github.com/windrow-dev/windrow/runtime/taskfiles"
 )
 
 // session is a session with its assignments. The worker's mutex protects it.
@@ -63,10 +64,10 @@ type job struct {
 	storedAt   time.Time                 // when the worker began to store its outcome
 	recordCode []string                  // of the record from which it continues
 	recordBase storedBase
-	files      *sharedFiles  // nil unless its run shares files
-	rest       time.Duration // pause before the last repeated report
-	release    func()        // releases the host's memory for the result
-	number     uint32        // number of the attempt
+	files      *taskfiles.Exchange // nil if it has no files
+	rest       time.Duration       // pause before the last repeated report
+	release    func()              // releases the host's memory for the result
+	number     uint32              // number of the attempt
 	// streams ends with the attempt. It is nil until the attempt opens a stream. Only the
 	// host's goroutine uses both.
 	streams    context.Context

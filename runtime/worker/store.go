@@ -22,10 +22,11 @@ const (
 func (w *Worker) store(j *job) {
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
+	defer j.files.Close()
 	defer j.release()
 	stop := context.AfterFunc(j.session.live, cancel)
 	defer stop()
-	if !w.storeFiles(ctx, j) || !w.storeResult(ctx, j) || !w.records.store(ctx, w.ctx, j) {
+	if !w.storeFiles(ctx, j) || !w.storeStdout(ctx, j) || !w.storeResult(ctx, j) || !w.records.store(ctx, w.ctx, j) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		j.phase, j.outcome, j.log = lost, nil, nil
@@ -36,23 +37,6 @@ func (w *Worker) store(j *job) {
 	defer w.mu.Unlock()
 	j.session.answer(j)
 	signal(w.work)
-}
-
-// storeFiles stores the changes of the shared files as a blob. It returns false if ctx has ended.
-func (w *Worker) storeFiles(ctx context.Context, j *job) (ok bool) {
-	o := j.outcome
-	if j.files == nil || !o.OK {
-		return true
-	}
-	layer, refused := j.files.takeLayer(j.secrets.Load())
-	if refused != nil {
-		o.Fail(refused)
-	}
-	if len(layer) == 0 {
-		return true
-	}
-	o.Files, ok = w.putWithRetries(ctx, j, layer)
-	return ok
 }
 
 // storeResult stores a large result as a blob. It returns false if ctx has ended.
@@ -67,14 +51,23 @@ func (w *Worker) storeResult(ctx context.Context, j *job) bool {
 
 // putWithRetries stores a value of a job, and tries until ctx ends.
 func (w *Worker) putWithRetries(ctx context.Context, j *job, value []byte) (digest string, ok bool) {
+	ok = w.retryStore(ctx, j, func() (err error) {
+		digest, err = put(ctx, w.cfg.Blobs, value)
+		return err
+	})
+	return digest, ok
+}
+
+// retryStore calls store until it succeeds. It returns false if ctx has ended.
+func (w *Worker) retryStore(ctx context.Context, j *job, store func() error) bool {
 	for wait := firstOffer; ; wait = min(2*wait, lastOffer) {
-		digest, err := put(ctx, w.cfg.Blobs, value)
+		err := store()
 		if err == nil {
-			return digest, true
+			return true
 		}
 		if ctx.Err() != nil {
 			w.log.Error("lost a large result because its session has ended", "task_id", j.id.String(), "error", err)
-			return "", false
+			return false
 		}
 		w.log.Warn("failed to store a large result, retrying", "task_id", j.id.String(), "error", err, "again_in", wait)
 		pause(ctx, wait)

@@ -39,10 +39,12 @@ type Config struct {
 	Host      Host
 	Modules   Modules
 	Blobs     Blobs
+	Files     Files
 	HostCalls HostCallHandler // nil refuses all host calls
 	Streams   StreamOpener    // nil refuses all streams
 	Logs      Logs            // may be nil
 	MaxLog    int64           // limit for the log of an attempt in bytes; 0 for the default of the host
+	MaxFiles  int64           // limit for the outputs of an attempt together, in bytes
 	MaxResult int64           // limit for a result as JSON in bytes; 0 for the default of the host
 	Logger    *slog.Logger
 	Tracer    *tracing.Tracer // nil without traces

@@ -23,6 +23,7 @@ const (
 	OpConnect   int32 = 13 // {host, port}: opens a stream to a connection; returns its number and flags
 	OpSend      int32 = 14 // sends bytes to a stream; returns when all are sent
 	OpReceive   int32 = 15 // returns the next bytes from a stream, or nothing at its end
+	OpOffer     int32 = 45 // {path, size}: returns true if the call keeps this file as an output; SHARE must then send its content
 	OpClose     int32 = 16 // closes a stream
 	OpPoll      int32 = 17 // waits until a stream is ready
 	OpTrySend   int32 = 18 // sends as many bytes to a stream as possible without waiting; returns their number
@@ -45,8 +46,8 @@ const (
 	OpResult      int32 = 35 // {task, offset}: returns a part of a result that STEPS has left out
 	OpTrigger     int32 = 36 // {workflow, params, logical_date, labels, note}: starts a run of a workflow now; returns its id
 	OpSetVariable int32 = 37 // {name, value, description, if_absent}: stores a variable, or deletes it if there is no value
-	OpShared      int32 = 38 // a decimal number, counting from 0: returns the next piece of the files that the run shares, or nothing at their end
-	OpShare       int32 = 39 // the next piece of the attempt's changes of these files; they take effect together with its result
+	OpShared      int32 = 38 // a decimal number, counting from 0: returns the next piece of the files of the run and the call, or nothing at their end
+	OpShare       int32 = 39 // the next piece of the attempt's changes of the shared files, or of an output; they take effect together with its result
 	OpWait        int32 = 40 // {runs, any, signals, after, cancelled}: waits without a worker slot; returns the envelope of the attempt that continues
 	OpDebug       int32 = 41 // only in a replay: shows a text to the user; returns the next line of input, or nothing at its end
 )

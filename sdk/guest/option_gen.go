@@ -4,6 +4,9 @@ package guest
 
 import "time"
 
+// Outputs lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing.
+func Outputs(value ...string) Option { return addStrings("outputs", value) }
+
 // Queue is the queue in which the task waits.
 func Queue(value string) Option { return setDefault("queue", value) }
 
@@ -47,7 +50,7 @@ func IgnoreResult(value bool) Option { return setDefault("ignore_result", value)
 // ResultTTL is the time for which the finished task is kept. By default, failed tasks are kept for a year.
 func ResultTTL(value time.Duration) Option { return setPositiveDuration("result_ttl", value) }
 
-// Redact lists the arguments to hide from readers, such as kwargs.password and args.0.
+// Redact lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN.
 func Redact(value ...string) Option { return addStrings("redact", value) }
 
 // Expected lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it

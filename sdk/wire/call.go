@@ -33,6 +33,15 @@ type Call struct {
 	// Argv lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in
 	// total. An empty list overrides the module's default. In workflows, they can contain expressions.
 	Argv []string `json:"argv,omitzero" scope:"task" max:"1000" flag:"-" sdk:"-"`
+	// Files are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the
+	// one named "stdin" as its stdin.
+	Files map[string]string `json:"files,omitempty" scope:"call" max:"256" flag:"-" docs:"files.md"`
+	// Outputs lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing.
+	Outputs []string `json:"outputs,omitzero" scope:"task" max:"256" docs:"files.md#keep-outputs"`
+	// Env lists the environment variables of a command. They can have 32 KiB in total.
+	Env map[string]string `json:"env,omitzero" scope:"task" max:"256" flag:"-" sdk:"-" docs:"files.md#environment-variables"`
+	// ExitCodes lists the exit codes with which a command succeeds.
+	ExitCodes []int `json:"exit_codes,omitzero" scope:"task" max:"256" default:"[0]" sdk:"-" docs:"files.md#exit-codes-and-stdout"`
 
 	// Queue is the queue in which the task waits.
 	Queue string `json:"queue,omitempty" scope:"task" default:"default"`
@@ -108,7 +117,7 @@ type Call struct {
 	Headers json.RawMessage `json:"headers,omitempty" scope:"call" as:"object" flag:"-"`
 	// Shadow is the name that lists and events show instead of the task's name.
 	Shadow string `json:"shadow,omitempty" alias:"display_name" scope:"call" max:"256"`
-	// Redact lists the arguments to hide from readers, such as kwargs.password and args.0.
+	// Redact lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN.
 	Redact []string `json:"redact,omitzero" scope:"task" max:"32" docs:"#redaction"`
 	// Expected lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it
 	// out of alerts.
@@ -117,8 +126,8 @@ type Call struct {
 	// decoded bytes.
 	Stdin string `json:"stdin,omitempty" scope:"task" enum:"json,raw,base64" default:"json" flag:"-" sdk:"-"`
 	// Output is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and
-	// otherwise text; broken JSON is an error.
-	Output string `json:"output,omitempty" scope:"task" enum:"auto,json,text,base64" default:"auto" flag:"stdout" sdk:"-" docs:"modules.md#broken-json"`
+	// otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes.
+	Output string `json:"output,omitempty" scope:"task" enum:"auto,json,text,base64,file" default:"auto" flag:"stdout" sdk:"-" docs:"modules.md#broken-json"`
 }
 
 // Options returns the options of a call that have at least the given scope.

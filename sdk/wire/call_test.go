@@ -120,7 +120,7 @@ func TestCallRefusals(t *testing.T) {
 		`{"retry":{"on":["a",1]}}`:              `retry.on[1]: must be a string, not a number`,
 		`{"retry":{"max":-1}}`:                  `retry.max: must be a whole number from 0 to 1000000, not -1`,
 		`{"ack":"never"}`:                       `ack: must be "late" or "early", not "never"`,
-		`{"output":"xml"}`:                      `output: must be "auto", "json", "text" or "base64", not "xml"`,
+		`{"output":"xml"}`:                      `output: must be "auto", "json", "text", "base64" or "file", not "xml"`,
 		`{"rate_limit":10}`:                     `rate_limit: must be a rate such as "10/s", not a number`,
 		`{"concurrency_key":{"key":"k","l":1}}`: `concurrency_key.l: unknown field`,
 		`{"concurrency_key":[]}`:                `concurrency_key: must be a string, or {"key": …, "limit": …}, not a list`,

@@ -34,6 +34,7 @@ const (
 	TypeJavaScript = "text/javascript"
 	TypeProblem    = "application/problem+json"
 	TypeBinary     = "application/octet-stream"
+	TypeForm       = "multipart/form-data"
 	TypeYAML       = "application/yaml"
 	TypeMsgpack    = "application/vnd.msgpack"
 )

@@ -28,7 +28,8 @@ func Final(state string) bool {
 }
 
 // Task is a task, as GET /v1/tasks/{id} returns it. Lists omit Args, ArgNames, Kwargs,
-// Input, Argv, Result, Labels, Headers and Attempts. Large inputs and results
+// Input, Argv, Result, Labels, Headers, Attempts, and all fields about files, variables and exit codes.
+// Large inputs and results
 // are included like small ones, together with their digest.
 type Task struct {
 	ID       string `json:"id"`
@@ -58,6 +59,16 @@ type Task struct {
 	Input       json.RawMessage `json:"input,omitempty"`
 	InputDigest string          `json:"input_digest,omitempty"`
 	Argv        []string        `json:"argv,omitempty"` // the program's arguments, without its name
+	// InputFiles has the digest for each file of the call.
+	InputFiles map[string]string `json:"input_files,omitempty"`
+	Outputs    []string          `json:"outputs,omitempty"`    // names and patterns of the files to keep
+	Env        map[string]string `json:"env,omitempty"`        // environment variables of the call
+	ExitCodes  []int             `json:"exit_codes,omitempty"` // the codes that mean success, unless that is only 0
+
+	// ExitCode is the code with which a finished command has exited.
+	ExitCode *int32 `json:"exit_code,omitempty"`
+	// Files lists the outputs that a successful task has kept, ordered by name.
+	Files []File `json:"files,omitempty"`
 
 	Result       json.RawMessage `json:"result,omitempty"`
 	ResultDigest string          `json:"result_digest,omitempty"`
@@ -112,6 +123,13 @@ type Task struct {
 	TraceURL string            `json:"trace_url,omitempty"` // page with the trace, if the operator has set --trace-url
 	LogBytes int64             `json:"log_bytes,omitempty"`
 	Attempts []Attempt         `json:"attempts,omitempty"`
+}
+
+// File is an output of a task.
+type File struct {
+	Name   string `json:"name"`   // path below /tmp
+	Size   int64  `json:"size"`   // in bytes
+	Digest string `json:"digest"` // with which another call can name the file
 }
 
 // Error describes why a task or an attempt failed.

@@ -36,6 +36,8 @@ type Workflow struct {
 // all parameters have defaults.
 type WorkflowStart struct {
 	Params json.RawMessage `json:"params,omitempty"`
+	// Files has the digest for each file of the run. Steps read them as run.files.
+	Files map[string]string `json:"files,omitempty" max:"256"`
 	// LogicalDate and the data interval have the same meaning as in Airflow.
 	LogicalDate       *Time             `json:"logical_date,omitempty"`
 	DataIntervalStart *Time             `json:"data_interval_start,omitempty"`
@@ -44,7 +46,7 @@ type WorkflowStart struct {
 	Labels            map[string]string `json:"labels,omitempty"`
 	Note              string            `json:"note,omitempty"`
 	// Again is the id of an earlier run of the workflow. The new run copies its
-	// parameters, dates and labels unless they are set. It uses the newest
+	// parameters, files, dates and labels unless they are set. It uses the newest
 	// version or the one in Version.
 	Again string `json:"again,omitempty"`
 	// RerunOf is another name for Again.

@@ -43,9 +43,10 @@ func TestChaos(t *testing.T) {
 	checkout.OnlyFull(t) // it takes half a minute
 	seed, length := seedOf(t), lengthOf(t)
 	t.Logf("repeat with: make chaos SEED=%d CHAOSTIME=%s", seed, length)
-	c := testnode.NewCluster(t, 3, "--role", "server", "--secrets-key-file", secretsKey(t), "--max-value", strconv.Itoa(maxValue), "--max-module", strconv.Itoa(maxModule))
+	c := testnode.NewCluster(t, 3, "--role", "server", "--secrets-key-file", secretsKey(t), "--max-value", strconv.Itoa(maxValue), "--max-module", strconv.Itoa(maxModule),
+		"--max-files", strconv.Itoa(maxValue))
 	for range 2 {
-		c.AddWorker("--max-value", strconv.Itoa(maxValue))
+		c.AddWorker("--max-value", strconv.Itoa(maxValue), "--max-files", strconv.Itoa(maxValue))
 	}
 	testnode.Push(t, c.Client(), guests.Echo)
 
@@ -53,6 +54,11 @@ func TestChaos(t *testing.T) {
 	load := counted(t, c, int(length.Seconds())*countedPer, end)
 	load.Start()
 	tr := newTraffic(t, c)
+	withFiles := newFileTasks(t, c.Client().WithNamespace(filesNamespace))
+	testnode.Poll(t, "a task with files", func() (err error) {
+		tr.taskWithFile, err = withFiles.submit(t.Context(), 0)
+		return err
+	})
 	f := &faults{t: t, cluster: c, rand: rand.New(rand.NewPCG(seed, 0)), counts: map[string]int{}}
 	waiting, began := startFunctions(t, c.Client().WithNamespace("functions"), int(length.Seconds())/5+1), time.Now()
 	f.before = func() { waiting.allow(float64(time.Since(began)) / float64(length)) }
@@ -64,6 +70,7 @@ func TestChaos(t *testing.T) {
 		work.Go(func() { tr.run(ctx, seed+uint64(i)) })
 	}
 	work.Go(func() { sendHostile(ctx, t, c.Nodes, seed) })
+	work.Go(func() { withFiles.run(ctx) })
 	f.run(ctx)
 	work.Wait()
 	checkMemory(t, f.all()...)
@@ -79,11 +86,13 @@ func TestChaos(t *testing.T) {
 	t.Logf("requests by operation:\n%s", tr.table())
 	load.Wait()
 	waiting.check()
+	withFiles.check()
 	quiet(t, c)
 	load.Check(c.Client())
 	sameStores(t, c)
 	if length >= coverAll {
 		restoreOwnBackup(t, c)
+		withFiles.check()
 		load.Check(c.Client())
 		sameStores(t, c)
 	}

@@ -33,8 +33,9 @@ type traffic struct {
 	cluster *testnode.Cluster
 	doc     *document
 	*coverage
-	http        *http.Client
-	runWithFile string // see startRunWithFile
+	http         *http.Client
+	runWithFile  string // see startRunWithFile
+	taskWithFile string // a task of fileTasks
 
 	mu  sync.Mutex
 	ids map[string][]string // newest ids by kind
@@ -178,6 +179,10 @@ func (tr *traffic) request(ctx context.Context, r *rand.Rand, op operation, s si
 		query.Set("namespace", filesNamespace)
 		query.Set("path", sharedFile)
 	}
+	if (op.path == "/v1/tasks/{id}/files/{name}" || op.path == "/v1/tasks/{id}/stdout") && r.IntN(2) == 0 {
+		path = strings.NewReplacer("{id}", tr.taskWithFile, "{name}", outputName).Replace(op.path)
+		query.Set("namespace", filesNamespace)
+	}
 	server := tr.cluster.Nodes[r.IntN(len(tr.cluster.Nodes))]
 	req, err := http.NewRequestWithContext(ctx, op.method, server.URL()+path+"?"+query.Encode(), bytes.NewReader(body))
 	if err != nil {
@@ -205,6 +210,8 @@ func (tr *traffic) body(m *maker, op operation, s size) (body []byte, kind strin
 	switch {
 	case kind == "application/wasm":
 		return module(m.rand, s), kind
+	case kind == wire.TypeForm:
+		return randomForm(m, media["schema"].(map[string]any))
 	case strings.Contains(op.path, "blobs"):
 		return blob(m.rand, s), kind
 	case media["x-line"] != nil:

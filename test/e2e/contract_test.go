@@ -97,10 +97,10 @@ func TestContract(t *testing.T) {
 
 // lonely lists operations that cannot succeed on a single node, need a provider for the sign-in, or
 // would replace what the others need. A run's file needs a task in Python: TestPython downloads one.
-// So do records: see TestRecords in cmd/windrow.
+// So do records: see TestRecords in cmd/windrow. TestCallFiles downloads outputs.
 var lonely = map[string]bool{"post_signin": true, "post_signin_device": true, "get_signin": true, "get_signin_callback": true,
 	"post_signin_confirm": true, "post_restore": true, "post_cluster_join": true, "post_cluster_transfer": true, "delete_cluster_nodes_id": true,
-	"get_runs_id_file": true, "get_tasks_id_stack": true, "get_tasks_id_record": true, "get_tasks_id_record_digest": true}
+	"get_runs_id_file": true, "get_tasks_id_files_name": true, "get_tasks_id_stack": true, "get_tasks_id_record": true, "get_tasks_id_record_digest": true}
 
 func newContract(t *testing.T) *contract {
 	t.Helper()
@@ -270,7 +270,7 @@ func (c *contract) request(op operation, round int) *request {
 		return r
 	}
 	types := slices.DeleteFunc(slices.Sorted(maps.Keys(content)), func(s string) bool {
-		return strings.Contains(s, "msgpack") // this test only creates JSON
+		return strings.Contains(s, "msgpack") || s == wire.TypeForm // this test only creates JSON
 	})
 	r.contentType = types[round%len(types)]
 	media := content[r.contentType].(map[string]any)

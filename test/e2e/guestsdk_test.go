@@ -191,7 +191,7 @@ func sharedGuest(t testing.TB) string {
 	t.Helper()
 	return buildFiles(t, map[string]string{
 		"main.go": guestHead, "children.go": parentSource, "connection.go": callerSource, "keep.go": keepSource,
-		"namespace.go": bombSource, "progress.go": reporter, "trace.go": shopSource,
+		"namespace.go": bombSource, "progress.go": reporter, "trace.go": shopSource, "files.go": appendsInGo,
 	}, "-buildmode=c-shared")
 }
 

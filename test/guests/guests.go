@@ -27,6 +27,7 @@ const (
 	Add         = "add"       // a reactor with the task add, which adds its arguments
 	AddRust     = "addrust"   // the same in Rust
 	Echo        = "echo"      // copies stdin to stdout
+	Copy        = "copy"      // appends files to others, as its arguments say, and exits with the code in the variable CODE
 	Noop        = "noop"      // does nothing
 	Fail        = "fail"      // writes a line to stderr and exits with code n (1)
 	TempFail    = "tempfail"  // exits with code 75

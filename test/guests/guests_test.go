@@ -135,6 +135,7 @@ func TestGuests_behaveAsDocumented(t *testing.T) {
 		{guest: guests.Logger, stdin: `2`, stderr: "line 1\nline 2\n", stdout: "2"},
 		{guest: guests.Counter, stdout: "[1,1]"},
 		{guest: guests.Environ, env: "0", stdout: "argc=0\nWINDROW_ATTEMPT=0\n"},
+		{guest: guests.Copy},
 		{guest: guests.Files, stdout: "0"},
 		{guest: guests.Add, stdin: `{"args":[7,-9],"task":"add"}`, stdout: "-2"},
 		{guest: guests.AddRust, stdin: `{"args":[7,-9],"task":"add"}`, stdout: "-2"},

@@ -1,6 +1,10 @@
 package dag
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"github.com/windrow-dev/windrow/queue"
+)
 
 // NodeLogic holds what a leader needs to decide about a node: the fields with
 // expressions, and the actions that are not tasks. It is stored with the graph
@@ -28,10 +32,29 @@ type NodeLogic struct {
 
 // Arguments holds the templates of a call's arguments.
 type Arguments struct {
-	Input  json.RawMessage `json:"input,omitempty"`
-	Args   json.RawMessage `json:"args,omitempty"`
-	Kwargs json.RawMessage `json:"kwargs,omitempty"`
-	Argv   json.RawMessage `json:"argv,omitempty"`
+	Input   json.RawMessage `json:"input,omitempty"`
+	Args    json.RawMessage `json:"args,omitempty"`
+	Kwargs  json.RawMessage `json:"kwargs,omitempty"`
+	Argv    json.RawMessage `json:"argv,omitempty"`
+	Files   json.RawMessage `json:"files,omitempty"`
+	Outputs json.RawMessage `json:"outputs,omitempty"`
+	Env     json.RawMessage `json:"env,omitempty"`
+}
+
+// ApplyTo copies the rendered arguments that are set to a payload.
+func (a *Arguments) ApplyTo(p *queue.Payload) {
+	replace := func(field *[]byte, value []byte) {
+		if value != nil {
+			*field = value
+		}
+	}
+	replace(&p.Input, a.Input)
+	replace(&p.Args, a.Args)
+	replace(&p.Kwargs, a.Kwargs)
+	replace(&p.Argv, a.Argv)
+	replace(&p.Files, a.Files)
+	replace(&p.Outputs, a.Outputs)
+	replace(&p.Env, a.Env)
 }
 
 // Branch skips the downstream nodes that it does not choose. Without Choose,

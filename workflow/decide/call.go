@@ -2,7 +2,6 @@ package decide
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -22,16 +21,14 @@ func (q *evaluation) begin() (*Decision, error) {
 		if err != nil {
 			return nil, err
 		}
-		if p.Blob != "" && made.Input == nil && (made.Args == nil || made.Kwargs == nil) {
+		replacesBlob := p.Blob != "" && (made.Input != nil || made.Args != nil || made.Kwargs != nil)
+		if replacesBlob && made.Input == nil && (made.Args == nil || made.Kwargs == nil) {
 			return nil, fault("args", "args and kwargs are larger than 64 KiB in total, and one of them contains an expression: pass a reference to large data")
 		}
-		if p.Blob != "" {
+		if replacesBlob {
 			p.Args, p.Blob = nil, ""
 		}
-		replace(&p.Input, made.Input)
-		replace(&p.Args, made.Args)
-		replace(&p.Kwargs, made.Kwargs)
-		replace(&p.Argv, made.Argv)
+		made.ApplyTo(&p)
 	}
 	if q.Rules.Summary {
 		if err := q.summarize(&p); err != nil {
@@ -39,12 +36,6 @@ func (q *evaluation) begin() (*Decision, error) {
 		}
 	}
 	return &Decision{StartTask: &StartTask{Payload: &p}}, nil
-}
-
-func replace(what *[]byte, by []byte) {
-	if by != nil {
-		*what = by
-	}
 }
 
 // arguments renders the argument templates of a call. path is the prefix of
@@ -56,8 +47,20 @@ func (q *evaluation) arguments(path string, c *dag.Arguments, v *expr.Values, s 
 		to    *json.RawMessage
 		begin byte
 		want  string
-	}{{"input", c.Input, &out.Input, 0, ""}, {"args", c.Args, &out.Args, '[', "a list"}, {"kwargs", c.Kwargs, &out.Kwargs, '{', "an object"},
-		{"argv", c.Argv, &out.Argv, '[', "a list"}} {
+		// convert turns the values of the expressions into those of the option. It can be nil.
+		convert func(field string, value json.RawMessage) (json.RawMessage, error)
+	}{
+		{"input", c.Input, &out.Input, 0, "", nil},
+		{"args", c.Args, &out.Args, '[', "a list", nil},
+		{"kwargs", c.Kwargs, &out.Kwargs, '{', "an object", nil},
+		{"argv", c.Argv, &out.Argv, '[', "a list", programArguments},
+		{"files", c.Files, &out.Files, '{', "an object", inputFiles},
+		{"outputs", c.Outputs, &out.Outputs, '[', "a list", outputNames},
+		{"env", c.Env, &out.Env, '{', "an object", environment},
+	} {
+		if x.text == nil {
+			continue
+		}
 		s.Field = path + x.field
 		made, err := q.renderWith(s, x.text, v)
 		if err != nil {
@@ -66,38 +69,15 @@ func (q *evaluation) arguments(path string, c *dag.Arguments, v *expr.Values, s 
 		if made != nil && x.begin != 0 && made[0] != x.begin {
 			return out, fault(s.Field, "the result is "+clip(made)+"; it must be "+x.want)
 		}
+		if x.convert != nil {
+			made, err = x.convert(s.Field, made)
+			if err != nil {
+				return out, err
+			}
+		}
 		*x.to = made
 	}
-	if out.Argv != nil {
-		out.Argv, err = programArguments(path+"argv", out.Argv)
-	}
-	return out, err
-}
-
-// programArguments converts the values of expressions to the arguments of a
-// program. Values that are not strings are written as JSON.
-func programArguments(field string, list json.RawMessage) (json.RawMessage, error) {
-	var values []json.RawMessage
-	if err := json.Unmarshal(list, &values); err != nil {
-		return nil, err
-	}
-	argv := make([]string, len(values))
-	for i, v := range values {
-		switch v[0] {
-		case 'n':
-			return nil, fault(fmt.Sprintf("%s[%d]", field, i), "must be a string or a number, not null")
-		case '"':
-			if err := json.Unmarshal(v, &argv[i]); err != nil {
-				return nil, err
-			}
-		default:
-			argv[i] = string(v)
-		}
-	}
-	if err := queue.CheckArgv(argv); err != nil {
-		return nil, fault(field, err.Error())
-	}
-	return json.Marshal(argv)
+	return out, nil
 }
 
 // clip shortens values that are quoted in messages.

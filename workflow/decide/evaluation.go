@@ -23,8 +23,8 @@ func (q *evaluation) open() {
 	q.values = &expr.Values{
 		Params: r.Params,
 		Run: expr.Run{ID: r.ID.String(), Workflow: r.Workflow, Type: r.Type, Version: uint64(r.Version), State: r.State.String(),
-			LogicalDate: r.LogicalDate, DataIntervalStart: r.DataIntervalStart, DataIntervalEnd: r.DataIntervalEnd, Events: r.Events},
-		Node: q.nodeOf, Result: q.resultOf, Var: q.Lookup.Var, Latest: q.Lookup.Latest,
+			LogicalDate: r.LogicalDate, DataIntervalStart: r.DataIntervalStart, DataIntervalEnd: r.DataIntervalEnd, Events: r.Events, Files: r.Files},
+		Node: q.nodeOf, Result: q.resultOf, Artifact: q.artifactOf, Var: q.Lookup.Var, Latest: q.Lookup.Latest,
 	}
 }
 

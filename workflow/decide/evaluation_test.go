@@ -18,6 +18,8 @@ import (
 // to decide, x, y and z are directly downstream of it, and a join follows x and
 // y.
 type world struct {
+	ArtifactLookup // nil: the end-to-end tests pass files between steps
+
 	results map[string]string
 	states  map[string]queue.State
 	runs    map[queue.ID]string

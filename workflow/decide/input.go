@@ -58,6 +58,7 @@ type Meta struct {
 	Workflow          string            `json:"workflow,omitempty"`
 	Type              string            `json:"type,omitempty"` // "manual", "scheduled" …
 	Params            json.RawMessage   `json:"params,omitempty"`
+	Files             json.RawMessage   `json:"files,omitempty"`
 	Labels            map[string]string `json:"labels,omitempty"`
 	LogicalDate       time.Time         `json:"logical_date,omitzero"`
 	DataIntervalStart time.Time         `json:"data_interval_start,omitzero"`
@@ -82,6 +83,7 @@ type Child struct {
 // decision is retried.
 type Lookup interface {
 	ItemLookup
+	ArtifactLookup
 	// Name returns the name of a node of the run.
 	Name(node uint32) (string, error)
 	// State returns the final state of a node and its error.

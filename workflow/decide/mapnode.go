@@ -149,10 +149,20 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 	delete(call, "input")
 	delete(call, "args")
 	delete(call, "kwargs")
-	if bytes.Contains(call["argv"], []byte("${")) {
-		of.Argv = call["argv"]
-		delete(call, "argv")
+	computesOptions := false
+	takeTemplate := func(option string) json.RawMessage {
+		value := call[option]
+		if !bytes.Contains(value, []byte("${")) {
+			return nil
+		}
+		computesOptions = true
+		delete(call, option)
+		return value
 	}
+	of.Argv = takeTemplate("argv")
+	of.Files = takeTemplate("files")
+	of.Outputs = takeTemplate("outputs")
+	of.Env = takeTemplate("env")
 	rest, err := json.Marshal(call)
 	if err != nil {
 		return nil, err
@@ -162,7 +172,7 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 	size := 0
 	for i, item := range items {
 		made := dag.Arguments{Input: item}
-		if !plain || of.Argv != nil {
+		if !plain || computesOptions {
 			if made, err = q.arguments(field+".", &of, q.values.At(item, from+i), s); err != nil {
 				return nil, err
 			}
@@ -287,7 +297,10 @@ func written(a *dag.Arguments) json.RawMessage {
 	for _, x := range [...]struct {
 		name  string
 		value json.RawMessage
-	}{{`"args":`, a.Args}, {`"kwargs":`, a.Kwargs}, {`"input":`, a.Input}, {`"argv":`, a.Argv}} {
+	}{
+		{`"args":`, a.Args}, {`"kwargs":`, a.Kwargs}, {`"input":`, a.Input}, {`"argv":`, a.Argv},
+		{`"files":`, a.Files}, {`"outputs":`, a.Outputs}, {`"env":`, a.Env},
+	} {
 		if x.value != nil {
 			b = append(append(append(b, ','), x.name...), x.value...)
 		}

@@ -19,6 +19,8 @@ type Node struct {
 	Builtin bool
 	// Rendered is set if some arguments are known only when the node starts.
 	Rendered bool
+	// Files has the files with a fixed digest that are not in Call, because the leader completes or repeats their call.
+	Files    map[string]string
 	Ask      workflow.DecisionPoint
 	Past     workflow.PastDependency
 	Deadline int64    // nanoseconds after the start of the run, 0 for none

@@ -88,14 +88,16 @@ func (r *reader) dynamicMap(m *wire.DynamicMap) error {
 // turn. It contains all options of the node and its groups.
 func (r *reader) repeated(c *wire.Call, s expr.Scope) (json.RawMessage, error) {
 	field := s.Field
-	var argv json.RawMessage
-	if hasExpression(c.Argv) {
-		var err error
-		if argv, err = json.Marshal(c.Argv); err != nil {
-			return nil, err
-		}
+	call := *c
+	r.fill(&call)
+	if err := checkFileNames(&call); err != nil {
+		return nil, wire.InField(field, err)
 	}
-	for name, value := range map[string]json.RawMessage{"args": c.Args, "input": c.Input, "kwargs": c.Kwargs, "argv": argv} { // order: a fault of any will do
+	templates := map[string]json.RawMessage{"args": c.Args, "input": c.Input, "kwargs": c.Kwargs}
+	for _, option := range programOptionsOf(&call, &dag.Arguments{}) {
+		templates[option.name] = option.template()
+	}
+	for name, value := range templates { // order: a fault of any will do
 		if value == nil {
 			continue
 		}
@@ -107,8 +109,7 @@ func (r *reader) repeated(c *wire.Call, s expr.Scope) (json.RawMessage, error) {
 	if c.Link != nil || c.LinkError != nil {
 		return nil, wrong(field+".link", "set link and link_error on the step itself: they run once, after all of its tasks")
 	}
-	call := *c
-	r.fill(&call)
+	r.s.Files = constantFiles(call.Files)
 	call.Link, call.LinkError = nil, nil
 	r.s.Repeats = &call
 	text, err := json.Marshal(&call)

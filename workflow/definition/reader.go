@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -114,6 +113,9 @@ func (r *reader) own(c *wire.Call, field string) {
 // fill adds the options of the node and of its groups to a call.
 func (r *reader) fill(c *wire.Call) {
 	c.Fill(&r.n.Call)
+	if c.Files == nil {
+		c.Files = r.n.Files
+	}
 	link(c, &r.n.Call)
 	for _, g := range r.c.inheritedDefaults(r.n.Group) {
 		c.Fill(&g.Call)
@@ -138,7 +140,7 @@ func (r *reader) builtin(kind string) error {
 	for _, f := range [...]struct {
 		name  string
 		given bool
-	}{{"args", n.Args != nil}, {"kwargs", n.Kwargs != nil}, {"input", n.Input != nil}} {
+	}{{"args", n.Args != nil}, {"kwargs", n.Kwargs != nil}, {"input", n.Input != nil}, {"files", n.Files != nil && r.s.Repeats == nil}} {
 		if f.given {
 			return wrong(f.name, "is not allowed here, because this step calls no task; "+kind+" has its own fields")
 		}
@@ -160,7 +162,7 @@ func (r *reader) arguments() error {
 		return nil
 	}
 	var late dag.Arguments
-	if err := r.argv(&late); err != nil {
+	if err := r.programOptions(&late); err != nil {
 		return err
 	}
 	for _, x := range [...]struct {
@@ -188,33 +190,6 @@ func (r *reader) arguments() error {
 		s.Rendered, r.rules().Call = true, &late
 	}
 	return nil
-}
-
-// argv reads the arguments of the node's program. The leader evaluates those
-// with expressions.
-func (r *reader) argv(late *dag.Arguments) error {
-	c := &r.s.Call
-	if !hasExpression(c.Argv) {
-		return nil
-	}
-	value, err := json.Marshal(c.Argv)
-	if err != nil {
-		return err
-	}
-	t, err := r.template("argv", value)
-	if err != nil {
-		return err
-	}
-	c.Argv = nil
-	if t.plain != nil {
-		return json.Unmarshal(t.plain, &c.Argv)
-	}
-	late.Argv, r.s.Rendered, r.rules().Call = value, true, late
-	return nil
-}
-
-func hasExpression(argv []string) bool {
-	return slices.ContainsFunc(argv, func(s string) bool { return strings.Contains(s, "${") })
 }
 
 // passed returns the node whose unchanged result is the input or the only

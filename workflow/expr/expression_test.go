@@ -115,7 +115,7 @@ func TestParse_findsErrors(t *testing.T) {
 		`"${tasks.my-node.result}"`:  `input (column 8): for a name with a "-" use brackets: tasks["my-node"]`,
 		`"${vars.a-b}"`:              `input (column 10): there is no b: for a name with a "-" use brackets, such as vars["my-name"]`,
 		`"${tasks.count}"`:           `input (column 8): a task has a result, a state and an error: use tasks.count.result`,
-		`"${tasks.count.rows}"`: `input (column 14): a task has a result, a state and an error, but no rows: use ` +
+		`"${tasks.count.rows}"`: `input (column 14): a task has result, state, error, files, stdout and exit_code, but no rows: use ` +
 			`tasks.count.result.rows for a part of its result`,
 		`"${tasks[params.region].result}"`:         `input (column 3): name one task: tasks.STEP.result, or tasks["my-step"].result`,
 		`"${vars.map(v, v)}"`:                      `input (column 3): name one variable: vars.NAME, or vars["my-name"]`,

@@ -27,7 +27,7 @@ type wrong struct {
 }
 
 // nodeFields lists the fields of a node.
-var nodeFields = []string{"result", "state", "error"}
+var nodeFields = []string{"result", "state", "error", "files", "stdout", "exit_code"}
 
 func refer(tree ast.Expr, s Scope) *references {
 	r := &references{scope: s, nodes: map[string]bool{}, vars: map[string]bool{}}
@@ -78,7 +78,8 @@ func (r *references) visit(e ast.Expr) {
 func (r *references) node(e ast.Expr, node, field string) {
 	switch {
 	case !slices.Contains(nodeFields, field):
-		r.refuse(e, "a task has a result, a state and an error, but no %s: use %s.result.%[1]s for a part of its result", clip(field), path("tasks", node))
+		r.refuse(e, "a task has result, state, error, files, stdout and exit_code, but no %s: use %s.result.%[1]s for a part of its result",
+			clip(field), path("tasks", node))
 	case r.scope.Nodes != nil && !slices.Contains(r.scope.Nodes, node):
 		r.refuse(e, "there is no task %s%s", clip(node), choice(r.scope.Nodes))
 	}

@@ -22,6 +22,8 @@ type Values struct {
 	// each.
 	Node   func(name string) (state string, fault []byte, err error)
 	Result func(name string) ([]byte, error)
+	// Artifact returns the field files, stdout or exit_code of a node as JSON, in the same way.
+	Artifact func(name, field string) ([]byte, error)
 	// Var returns a variable's value, or nil if it does not exist.
 	Var func(name string) ([]byte, error)
 	// Latest reports whether the run's schedule has had no later tick. If it is
@@ -42,13 +44,15 @@ type Run struct {
 	// Events holds the asset events that started the run, as a JSON list. nil
 	// means an empty list.
 	Events []byte
+	// Files has the digest for each file of the run, as a JSON object. nil means none.
+	Files []byte
 }
 
 // runFields maps the fields of run to their types.
 var runFields = map[string]*cel.Type{
 	"id": cel.StringType, "workflow": cel.StringType, "type": cel.StringType, "version": cel.IntType, "state": cel.StringType,
 	"logical_date": cel.TimestampType, "data_interval_start": cel.TimestampType, "data_interval_end": cel.TimestampType,
-	"is_latest": cel.BoolType, "events": cel.ListType(cel.DynType),
+	"is_latest": cel.BoolType, "events": cel.ListType(cel.DynType), "files": cel.MapType(cel.StringType, cel.StringType),
 }
 
 func runNames() []string { return slices.Sorted(maps.Keys(runFields)) }
@@ -82,6 +86,11 @@ func (r *Run) field(name string) (ref.Val, bool) {
 			return value([]byte("[]")), true
 		}
 		return value(r.Events), true
+	case "files":
+		if r.Files == nil {
+			return value([]byte("{}")), true
+		}
+		return value(r.Files), true
 	}
 	return nil, false
 }
@@ -177,7 +186,10 @@ func (v *Values) Parent() cel.Activation { return nil }
 
 func (v *Values) node(name string) (ref.Val, bool) {
 	return lookup(func(field string) (ref.Val, bool) {
-		if field == "result" {
+		switch field {
+		case "files", "stdout", "exit_code":
+			return v.once(field+" "+name, func() ref.Val { return v.json(v.Artifact(name, field)) }), true
+		case "result":
 			return v.once("result "+name, func() ref.Val { return v.json(v.Result(name)) }), true
 		}
 		state := v.once("state "+name, func() ref.Val {

@@ -44,24 +44,36 @@ func (x *Table) Shrink() {
 	x.unsized, x.retained = shrink.Map(x.unsized, &x.peak.unsized), shrink.Map(x.retained, &x.peak.retained)
 }
 
-// Retention keeps the blobs of an ended task until its result expires, or the shared files of a run.
+// Retention keeps the blobs of an ended task until its result expires, or the files of a run.
 type Retention struct {
 	due       int64
 	id        queue.ID
 	digests   []string
-	namespace string // may read the blobs
-	place     int32  // in the heap
+	names     []string // of the files with which a run was started; theirs are the first digests, and layers follow
+	namespace string   // may read the blobs
+	place     int32    // in the heap
 }
 
 // ID returns the id of the task.
 func (h *Retention) ID() queue.ID { return h.id }
 
-// Digests returns the blobs in the order of their addition. The list never changes. h can be nil.
-func (h *Retention) Digests() []string {
+// Layers returns the changes of a run's files, oldest first. The list never changes. h can be nil.
+func (h *Retention) Layers() []string {
 	if h == nil {
 		return nil
 	}
-	return h.digests
+	return h.digests[len(h.names):]
+}
+
+// Files returns the files of a run. h can be nil.
+func (h *Retention) Files() *queue.SharedFiles {
+	files := &queue.SharedFiles{Layers: h.Layers()}
+	if h != nil {
+		for i, name := range h.names {
+			files.Inputs = append(files.Inputs, queue.File{Name: name, Digest: h.digests[i]})
+		}
+	}
+	return files
 }
 
 // Due returns when the blobs are released.
@@ -73,6 +85,17 @@ func (h *Retention) Compare(o *Retention) int { return h.id.Compare(o.id) }
 // Retain references blobs under an id until due.
 func (x *Table) Retain(id queue.ID, namespace string, digests []string, due int64) *Retention {
 	h := &Retention{due: due, id: id, namespace: namespace, digests: digests}
+	x.store(h)
+	return h
+}
+
+// RetainFiles references the files with which a run starts, until it is rescheduled.
+func (x *Table) RetainFiles(run queue.ID, namespace string, files []queue.File) *Retention {
+	h := &Retention{due: Never, id: run, namespace: namespace, digests: queue.DigestsOf(files)}
+	for _, f := range files {
+		h.names = append(h.names, f.Name)
+	}
+	x.entry.Charge(len(files))
 	x.store(h)
 	return h
 }
@@ -120,10 +143,11 @@ func (x *Table) store(h *Retention) {
 type retentionRecord struct {
 	Namespace string
 	Digests   []string
+	Names     []string
 }
 
 func (x *Table) write(h *Retention) {
-	x.entry.Put(retentionKey(*h), codec.Encode(&retentionRecord{Namespace: h.namespace, Digests: h.digests}))
+	x.entry.Put(retentionKey(*h), codec.Encode(&retentionRecord{Namespace: h.namespace, Digests: h.digests, Names: h.names}))
 }
 
 func (x *Table) add(h *Retention) {
@@ -197,7 +221,10 @@ func (x *Table) LoadRetention(key, value []byte) (*Retention, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &Retention{due: int64(binary.BigEndian.Uint64(key[1:])), id: queue.ID(key[9:]), digests: record.Digests, namespace: record.Namespace}
+	if len(record.Names) > len(record.Digests) {
+		return nil, fmt.Errorf("%w: a retained file has no digest", codec.ErrDamaged)
+	}
+	h := &Retention{due: int64(binary.BigEndian.Uint64(key[1:])), id: queue.ID(key[9:]), digests: record.Digests, names: record.Names, namespace: record.Namespace}
 	x.add(h)
 	return h, nil
 }
@@ -218,11 +245,11 @@ func (r BlobReader) Blobs() []string {
 	return slices.Sorted(maps.Keys(r.of.refs))
 }
 
-// SharedFiles returns the layers of the files that the tasks of a run share, oldest first.
-func (r BlobReader) SharedFiles(run queue.ID) []string {
+// SharedFiles returns the files of a run.
+func (r BlobReader) SharedFiles(run queue.ID) *queue.SharedFiles {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return r.of.retained[run].Digests()
+	return r.of.retained[run].Files()
 }
 
 // Referenced reports whether anything references a blob.

@@ -53,6 +53,7 @@ func New() *pflag.FlagSet {
 	f.Int("module-limits", 1, "multiplier for the limits on functions, types and compile time of a module, 1 to 100; the same on all nodes")
 	f.String("max-memory", "2GiB", "highest memory limit of an attempt")
 	f.String("max-value", "64MiB", "largest input and result")
+	f.String("max-files", "1GiB", "largest total size of the files of a request, and of the outputs of a task")
 	f.String("max-log", "256KiB", "largest log of an attempt")
 	f.String("min-free-disk", "", "free disk space that the node needs to accept new work, such as 2GiB or 5% (default 5%, at least 512MiB and at most 5GiB)")
 	f.String("log-level", "info", "debug, info, warn or error")
@@ -177,6 +178,7 @@ func read(k *koanf.Koanf) (node.Config, error) {
 	size("max_module", &c.MaxModule)
 	size("max_memory", &c.MaxMemory)
 	size("max_value", &c.MaxValue)
+	size("max_files", &c.MaxFiles)
 	size("max_log", &c.MaxLog)
 	d, err := wire.ParseDuration(k.String("max_timeout"))
 	if err != nil {

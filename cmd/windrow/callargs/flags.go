@@ -23,7 +23,8 @@ type Flags struct {
 	args, kwargs []string
 	Argv         []string // arguments after -- on the command line; nil without --
 	Input, Raw   string
-	headers      []string
+	Files        Files
+	env, headers []string
 	options      []optionFlags
 }
 
@@ -35,6 +36,8 @@ func (c *Flags) Add(cmd *cobra.Command) {
 	f.StringArrayVar(&c.kwargs, "kwarg", nil, "keyword argument as `NAME=VALUE`; repeatable")
 	f.StringVar(&c.Input, "input", "", "whole input as `JSON`, @FILE to read it from a file, - for standard input")
 	f.StringVar(&c.Raw, "raw", "", "`TEXT` to pass to the task's stdin unchanged, @FILE to read it from a file, - for standard input")
+	c.Files.Add(cmd)
+	f.StringArrayVar(&c.env, "env", nil, "environment variable of a command as `NAME=VALUE`; repeatable")
 	f.StringArrayVar(&c.headers, "header", nil, "header as `NAME=VALUE`; repeatable")
 	c.AddOptions(cmd, wire.ScopeCall)
 }
@@ -84,7 +87,7 @@ func (c *Flags) TakeArgv(cmd *cobra.Command) {
 	}
 }
 
-// Call returns the call that the flags describe. Every error is a usage error
+// Call returns the call that the flags describe, without its files. Every error is a usage error
 // that names the flag.
 func (c *Flags) Call(task string, stdin io.Reader) (wire.Call, error) {
 	call := wire.Call{Task: task, Argv: c.Argv}
@@ -93,10 +96,22 @@ func (c *Flags) Call(task string, stdin io.Reader) (wire.Call, error) {
 		option.apply(p, &call)
 	}
 	c.values(p, &call, stdin)
+	if len(c.env) > 0 {
+		call.Env = p.Pairs("env", c.env, nil)
+	}
 	if p.Err != nil {
 		return call, p.Err
 	}
 	return call, check(call)
+}
+
+// CallWithFiles works like Call, and also uploads the files.
+func (c *Flags) CallWithFiles(ctx context.Context, a *cli.App, task string) (wire.Call, error) {
+	call, err := c.Call(task, a.In)
+	if err == nil {
+		call.Files, err = c.Files.Upload(ctx, a)
+	}
+	return call, err
 }
 
 // values sets the arguments of the call.

@@ -3,6 +3,8 @@
 package callargs
 
 var optionHelp = map[string]string{
+	"Call.Outputs":         "files below /tmp to keep, as names or patterns such as *.png",
+	"Call.ExitCodes":       "exit codes with which a command succeeds",
 	"Call.Queue":           "queue in which the task waits",
 	"Call.Priority":        "rank of the task in its queue, from 0 to 9, highest first",
 	"Call.Countdown":       "delay before the task starts, such as 30s",
@@ -39,7 +41,7 @@ var optionHelp = map[string]string{
 	"Call.Version":         "version of the module, instead of the newest",
 	"Call.Labels":          "your own names and values, by which you can list and revoke tasks",
 	"Call.Shadow":          "name that lists and events show instead of the task's name",
-	"Call.Redact":          "arguments to hide from readers, such as kwargs.password and args.0",
+	"Call.Redact":          "arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN",
 	"Call.Expected":        "error types to mark as expected",
 	"Call.Output":          "form in which a command's stdout becomes the result",
 }

@@ -73,6 +73,8 @@ func addFlag(cmd *cobra.Command, name string, f *wire.Field) valueFlag {
 		value, placeholder = set.Float64(name, 0, usage), "NUMBER"
 	case reflect.TypeFor[[]string]():
 		value, placeholder = set.StringSlice(name, nil, usage), "LIST"
+	case reflect.TypeFor[[]int]():
+		value, placeholder = set.IntSlice(name, nil, usage), "LIST"
 	case reflect.TypeFor[map[string]string]():
 		value, placeholder = set.StringToString(name, nil, usage+"; repeatable"), "NAME=VALUE"
 	case reflect.TypeFor[string](): // --unique-key KEY

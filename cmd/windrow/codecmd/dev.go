@@ -38,6 +38,7 @@ type devSession struct {
 	group      *Group
 	path, name string
 	call       func() (wire.Call, error) // nil if no task should run
+	files      callargs.Files            // of that call
 	logs, raw  bool
 	noBrowser  bool
 	log        *moduleLog // nil with --once, or without logs
@@ -80,6 +81,7 @@ file as its argument. After an error, the command waits for the next change. Wit
 			case flags.Input == "-" || flags.Raw == "-":
 				return cli.Usagef("standard input can be read only once: pass --input or --raw a value or @FILE")
 			case task != "":
+				d.files = flags.Files
 				d.call = func() (wire.Call, error) {
 					return flags.Call(d.name+"."+strings.TrimPrefix(task, d.name+"."), g.app.In)
 				}
@@ -235,11 +237,15 @@ func (d *devSession) try(ctx context.Context) error {
 	if call.Version == 0 {
 		call.Version = int(d.version)
 	}
+	call.Files, err = d.files.Upload(ctx, d.group.app)
+	if err != nil {
+		return err
+	}
 	s, err := d.client.Tasks.Submit(ctx, call)
 	if err != nil {
 		return err
 	}
-	err = taskcmd.Await(ctx, d.group.app, d.client, s.ID, d.logs && d.log == nil, d.raw)
+	err = taskcmd.Await(ctx, d.group.app, d.client, s.ID, cli.Delivery{Logs: d.logs && d.log == nil, Raw: d.raw, Stdout: call.Output == "file"})
 	var waiting *cli.WaitError
 	if errors.As(err, &waiting) && ctx.Err() != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTime)

@@ -80,7 +80,7 @@ func runLocal(ctx context.Context, a *cli.App, l *Attempt) error {
 	if w.Terminal {
 		attempt.OnProgress = func(b []byte) { _ = w.Progress(b) }
 	}
-	r, err := attemptOnce(ctx, h, attempt)
+	r, err := l.runWithFiles(ctx, a, h, attempt)
 	w.Clear()
 	if err != nil {
 		return err
@@ -196,6 +196,7 @@ type manifest struct {
 			SoftTimeout *wire.Duration `json:"soft_timeout"`
 			CPUTimeout  *wire.Duration `json:"cpu_timeout"`
 			Memory      *wire.Size     `json:"memory"`
+			Outputs     []string       `json:"outputs"`
 		} `json:"defaults"`
 	} `json:"tasks"`
 }
@@ -228,6 +229,9 @@ func (l *Attempt) attempt(ctx context.Context, h *host.Host, m host.Module) (*ho
 			return nil, cli.Usagef("%s has no task %q; its tasks are %s", l.File, at.Task, strings.Join(names, ", "))
 		}
 		d := has.Tasks[n].Defaults
+		if l.call.Outputs == nil {
+			l.call.Outputs = d.Outputs
+		}
 		timeout, soft, cpu, memory = first(timeout, d.Timeout), first(soft, d.SoftTimeout), first(cpu, d.CPUTimeout), first(memory, d.Memory)
 	} else if at.Task == "" {
 		at.Task = "main"
@@ -248,8 +252,10 @@ func (l *Attempt) attempt(ctx context.Context, h *host.Host, m host.Module) (*ho
 	} else if m.Language == "python" {
 		at.MemoryLimit = queue.DefaultPythonMemory
 	}
-	var err error
-	at.Input, err = localInput(m.Kind, &l.call)
+	err := setCommandOptions(at, &l.call)
+	if err == nil {
+		at.Input, err = localInput(m.Kind, &l.call)
+	}
 	return at, err
 }
 
@@ -301,21 +307,27 @@ func tellLocal(a *cli.App, l *Attempt, at *host.Attempt, r *host.Result) error {
 		Args: l.call.Args, Kwargs: l.call.Kwargs, Input: l.call.Input, Argv: l.call.Argv, Result: o.Result, Attempt: 1, Delivery: 1, LogBytes: o.LogLen,
 		StartedAt: wire.At(o.Started), FinishedAt: wire.At(o.Finished), Usage: &wire.Usage{WallMS: float64(o.Usage.WallNanos) / 1e6,
 			CPUMS: float64(o.Usage.CPUNanos) / 1e6, MemoryBytes: o.Usage.MemoryBytes}}
+	t.Files = outputsOf(o)
+	if o.Artifacts.Exited() {
+		t.ExitCode = &o.Artifacts.ExitCode
+	}
 	failed := &cli.TaskError{ID: t.Task, Local: true, Log: o.LogLen > 0 && !l.Logs}
 	if !o.OK {
 		t.State, t.Result = wire.StateFailure, nil
 		t.Error = &wire.Error{Type: o.Error.Type, Message: o.Error.Message, ExitCode: o.Error.ExitCode, Trace: o.Error.Trace}
 		failed.State, failed.Kind, failed.Message = t.State, o.Error.Type, o.Error.Message
 	}
-	if a.JSON() {
-		if err := a.PrintJSON(t); err != nil {
-			return err
-		}
-	} else if o.OK {
-		return a.PrintResult(t.Result, l.Raw)
+	var err error
+	switch {
+	case a.JSON():
+		err = a.PrintJSON(t)
+	case l.Stdout:
+		err = cli.CopyText(a.Out, bytes.NewReader(o.Artifacts.StdoutData), a.Screen.Terminal)
+	case o.OK:
+		err = a.PrintResult(t.Result, l.Raw)
 	}
-	if o.OK {
-		return nil
+	if err != nil || o.OK {
+		return err
 	}
 	if t.Error.Trace != "" && l.Logs {
 		_ = cli.CopyText(a.Err, strings.NewReader(strings.TrimRight(t.Error.Trace, "\n")+"\n"), a.ErrScreen.Terminal) // see OnLog
@@ -537,3 +549,8 @@ func (emptyCluster) Put(_ context.Context, body io.Reader, _ string) (digest str
 	b, err := io.ReadAll(body)
 	return module.Digest(b), int64(len(b)), err
 }
+
+// BlobReadable accepts every file, because only a cluster knows which blobs exist.
+func (emptyCluster) BlobReadable(_, _ string, _ bool) bool { return true }
+
+func (emptyCluster) KeepBlob(context.Context, string, bool) (bool, error) { return true, nil }

@@ -19,13 +19,14 @@ type Attempt struct {
 	module string
 	Task   string // empty if the command line names no task
 	call   wire.Call
-	Logs   bool
-	Raw    bool
+	files  map[string]string // local paths by name
+	cli.Delivery
 }
 
 // localFlags lists the flags of task run that also work without a node.
 var localFlags = map[string]bool{"local": true, "task": true, "arg": true, "kwarg": true, "input": true, "raw": true,
-	"timeout": true, "soft-timeout": true, "cpu-timeout": true, "memory": true, "stdout": true, "logs": true, "raw-output": true}
+	"timeout": true, "soft-timeout": true, "cpu-timeout": true, "memory": true, "stdout": true, "logs": true, "raw-output": true,
+	"file": true, "outputs": true, "save": true, "env": true, "exit-codes": true}
 
 // Run implements task run --local.
 func Run(a *cli.App, cmd *cobra.Command, l *Attempt, flags *callargs.Flags, args []string) error {
@@ -54,5 +55,9 @@ func Run(a *cli.App, cmd *cobra.Command, l *Attempt, flags *callargs.Flags, args
 		return err
 	}
 	l.call = call
+	l.files, err = flags.Files.Paths()
+	if err != nil {
+		return err
+	}
 	return runLocal(cmd.Context(), a, l)
 }

@@ -21,7 +21,7 @@ import (
 
 func (g *Group) taskRun() *cobra.Command {
 	var flags callargs.Flags
-	var logs, raw bool
+	var delivery cli.Delivery
 	var local localrun.Attempt
 	cmd := &cobra.Command{
 		Use:   "run (MODULE.TASK | --local PATH)",
@@ -41,21 +41,23 @@ and there are no retries.`,
   windrow task run log-etl --raw @access.log --timeout 30s --logs
   cat big.json | windrow task run sums --input - --retry 3 -o json
   windrow task run jq --raw @big.json -- -c .items
+  windrow task run resvg --file in.svg --outputs out.png --save . -- in.svg out.png
   windrow task run --local job.py --task price --arg tea
   windrow task run --local hello.wasm --task greet --input '{"name": "you"}' --logs`,
 		Args:              cli.ArgCount(0, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.CallNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			delivery.Stdout = cmd.Flag("stdout").Value.String() == "file"
 			switch {
 			case local.File != "":
-				local.Logs, local.Raw = logs, raw
+				local.Delivery = delivery
 				return localrun.Run(g.app, cmd, &local, &flags, args)
 			case local.Task != "":
 				return cli.Usagef("--task needs --local: without --local, use MODULE.TASK")
 			case len(args) == 0:
 				return cli.Usagef("missing argument; usage: %s", cmd.UseLine())
 			}
-			call, err := flags.Call(args[0], g.app.In)
+			call, err := flags.CallWithFiles(cmd.Context(), g.app, args[0])
 			if err != nil {
 				return err
 			}
@@ -67,55 +69,60 @@ and there are no retries.`,
 			if err != nil {
 				return err
 			}
-			return Await(cmd.Context(), g.app, c, s.ID, logs, raw)
+			return Await(cmd.Context(), g.app, c, s.ID, delivery)
 		},
 	}
 	callargs.AddFlags(g.app, cmd, &flags)
-	addAwaitFlags(cmd, &logs, &raw)
+	addAwaitFlags(cmd, &delivery)
 	cmd.Flags().StringVar(&local.File, "local", "", "run a task of the code in `PATH` on this machine, without a node")
 	cmd.Flags().StringVar(&local.Task, "task", "", "`TASK` to run with --local (default the module's only task)")
 	callargs.HelpWithParameters(g.app, cmd, callargs.FindTask)
 	return cmd
 }
 
-func addAwaitFlags(cmd *cobra.Command, logs, raw *bool) {
-	cmd.Flags().BoolVar(logs, "logs", false, "print the task's log to stderr while it runs")
-	cmd.Flags().BoolVarP(raw, "raw-output", "r", false, "print a string result without quotes")
+func addAwaitFlags(cmd *cobra.Command, d *cli.Delivery) {
+	cmd.Flags().BoolVar(&d.Logs, "logs", false, "print the task's log to stderr while it runs")
+	cmd.Flags().BoolVarP(&d.Raw, "raw-output", "r", false, "print a string result without quotes")
+	cmd.Flags().StringVar(&d.Save, "save", "", "save the task's outputs in this `FOLDER`")
 }
 
 func (g *Group) taskWait() *cobra.Command {
-	var logs, raw bool
+	var delivery cli.Delivery
 	cmd := &cobra.Command{
 		Use:               "wait ID",
 		Short:             "Wait for a task and print its result, like task run",
-		Example:           "  id=$(windrow task submit sums --input '[1, 2]')\n  windrow task wait $id\n  windrow task wait 2f1c9a04 -r | base64 -d > report.csv",
+		Example:           "  id=$(windrow task submit sums --input '[1, 2]')\n  windrow task wait $id\n  windrow task wait 2f1c9a04 --save reports",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			return Await(cmd.Context(), g.app, c, args[0], logs, raw)
+			return Await(cmd.Context(), g.app, c, args[0], delivery)
 		}),
 	}
-	addAwaitFlags(cmd, &logs, &raw)
+	addAwaitFlags(cmd, &delivery)
 	return cmd
 }
 
 // Await waits for the end of a task and prints its outcome.
-func Await(ctx context.Context, a *cli.App, c *windrow.Client, id string, logs, raw bool) error {
-	finish := a.Watch(ctx, c, id, logs)
+func Await(ctx context.Context, a *cli.App, c *windrow.Client, id string, d cli.Delivery) error {
+	finish := a.Watch(ctx, c, id, d.Logs)
 	t, err := c.Tasks.Wait(ctx, id)
 	finish()
 	if err != nil {
 		return &cli.WaitError{ID: id, Err: err}
 	}
-	if a.JSON() {
-		if err := a.PrintJSON(t); err != nil {
-			return err
-		}
-	} else if t.State == wire.StateSuccess {
-		return a.PrintResult(t.Result, raw)
+	if err := saveOutputs(ctx, a, c, t, d.Save); err != nil {
+		return err
 	}
-	if t.State == wire.StateSuccess {
-		return nil
+	switch {
+	case a.JSON():
+		err = a.PrintJSON(t)
+	case d.Stdout && t.ExitCode != nil && !t.IgnoreResult:
+		err = printStdout(ctx, a, c, t.ID)
+	case t.State == wire.StateSuccess:
+		err = a.PrintResult(t.Result, d.Raw)
+	}
+	if err != nil || t.State == wire.StateSuccess {
+		return err
 	}
 	failed := &cli.TaskError{ID: t.ID, State: t.State, RetriedAs: t.RetriedAs}
 	if t.Error != nil {
@@ -151,7 +158,7 @@ none. Larger files are sent in batches of 10,000.`,
 			case len(args) == 0:
 				return cli.Usagef("use a task, MODULE.TASK, or --batch FILE")
 			}
-			call, err := flags.Call(args[0], g.app.In)
+			call, err := flags.CallWithFiles(cmd.Context(), g.app, args[0])
 			if err != nil {
 				return err
 			}

@@ -30,7 +30,7 @@ func (g *Group) TaskCommand() *cobra.Command {
 		Short:   "Submit, run and inspect tasks",
 		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
 	})
-	cmd.AddCommand(g.taskRun(), g.taskSubmit(), g.taskWait(), g.taskGet(), g.taskListCommand(), g.taskLogs(), g.taskDebug(), g.taskRetry(),
+	cmd.AddCommand(g.taskRun(), g.taskSubmit(), g.taskWait(), g.taskGet(), g.taskListCommand(), g.taskLogs(), g.taskStdout(), g.taskDebug(), g.taskRetry(),
 		g.taskStack(), g.taskReplay(), g.taskDismiss(), g.taskSignal(), g.taskRevoke(), g.taskDelete())
 	return cmd
 }
@@ -103,6 +103,7 @@ func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 	f.Add("Args", string(t.Args))
 	f.Add("Kwargs", string(t.Kwargs))
 	f.Add("Argv", cli.CommandLine(t.Argv))
+	addProgramFields(f, t)
 	f.Add("Input", cli.Abbreviate(string(t.Input)))
 	if t.State == wire.StateSuccess || string(t.Result) != "null" {
 		f.Add("Result", cli.Abbreviate(string(t.Result)))

@@ -6,6 +6,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -127,4 +129,50 @@ func (u *upload) Seek(offset int64, whence int) (int64, error) {
 	at, err := u.ReadSeeker.Seek(offset, whence)
 	u.sent = at
 	return at, err
+}
+
+// Transfer shows the progress of a large file on one line of a terminal. It is safe for concurrent use.
+type Transfer struct {
+	name    string
+	size    int64
+	written atomic.Int64
+
+	mu   sync.Mutex
+	out  io.Writer // nil if nothing is shown
+	last time.Time
+}
+
+// NewTransfer returns the progress of a file with a size in bytes. Call Clear at the end.
+func NewTransfer(name string, size int64, out io.Writer, terminal bool) *Transfer {
+	if !terminal || size < UploadShown {
+		out = nil
+	}
+	return &Transfer{name: Short(Clean(name), 30), size: size, out: out}
+}
+
+// Set shows the number of bytes that are done.
+func (t *Transfer) Set(done int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.out == nil || time.Since(t.last) < UploadStep && done < t.size {
+		return
+	}
+	t.last = time.Now()
+	fmt.Fprintf(t.out, "\r\x1b[K%s  %s  %s of %s", t.name, Bar(min(float64(done)/float64(t.size), 1)), Size(done), Size(t.size))
+}
+
+// Write counts bytes as done.
+func (t *Transfer) Write(p []byte) (int, error) {
+	t.Set(t.written.Add(int64(len(p))))
+	return len(p), nil
+}
+
+// Clear removes the line, and ignores further progress.
+func (t *Transfer) Clear() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.out != nil {
+		fmt.Fprint(t.out, "\r\x1b[K")
+		t.out = nil
+	}
 }

@@ -88,6 +88,7 @@ func indented(text json.RawMessage) string {
 
 func (g *Group) workflowRun() *cobra.Command {
 	var given []string
+	var files callargs.Files
 	var params, date, note, copied string
 	var version int
 	var wait, raw bool
@@ -126,6 +127,10 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 			if err != nil {
 				return err
 			}
+			start.Files, err = files.Upload(cmd.Context(), g.app)
+			if err != nil {
+				return err
+			}
 			s, err := c.Workflows.Start(cmd.Context(), args[0], start)
 			if err != nil {
 				return err
@@ -142,9 +147,10 @@ JSON or as text, or all together with --params. WORKFLOW --help shows the parame
 	f := cmd.Flags()
 	f.StringArrayVar(&given, "param", nil, "parameter `NAME=VALUE`; repeatable")
 	f.StringVar(&params, "params", "", "all parameters as a `JSON` object; @FILE reads a file, - standard input")
+	files.Add(cmd)
 	f.StringVar(&date, "date", "", "logical date of the run, a `TIME` (default now)")
 	f.StringVar(&note, "note", "", "note `TEXT` for people who look at the run")
-	f.StringVar(&copied, "copy", "", "copy parameters, dates and labels from this run `ID` unless given")
+	f.StringVar(&copied, "copy", "", "copy parameters, files, dates and labels from this run `ID` unless given")
 	g.app.CompleteFlag(cmd, "copy", cli.RunIDs)
 	f.IntVar(&version, "version", 0, "version `N` (default the newest)")
 	f.BoolVar(&wait, "wait", false, "wait for the run to finish and print its result")

@@ -337,7 +337,7 @@ paused. TASK accepts all options of task submit.`,
 				}
 				d.Canvas = &canvas
 			} else {
-				call, err := flags.Call(args[1], g.app.In)
+				call, err := flags.CallWithFiles(cmd.Context(), g.app, args[1])
 				if err != nil {
 					return err
 				}

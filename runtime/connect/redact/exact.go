@@ -122,6 +122,14 @@ func (e *Exact) Multiline() (longest int) {
 	return longest
 }
 
+// Longest returns the length of the longest encoding of a secret. To search a stream, let its pieces overlap by this much.
+func (e *Exact) Longest() int {
+	if e == nil || len(e.forms) == 0 {
+		return 0
+	}
+	return len(e.forms[0])
+}
+
 // Contains reports whether b contains a secret.
 func (e *Exact) Contains(b []byte) bool {
 	if e == nil {

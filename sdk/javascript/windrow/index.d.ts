@@ -121,6 +121,18 @@ export function saveCheckpoint(value: unknown): void;
 /** Returns the latest checkpoint of this or an earlier attempt, or null. */
 export function loadCheckpoint<T = any>(): T | null;
 
+/** The files of the current call. A name is relative to /tmp, or starts with "/tmp/". */
+export const files: {
+  /** Returns the names of all files, sorted. */
+  list(): string[];
+  /** Returns a copy of the bytes of a file. */
+  read(name: string): Uint8Array;
+  /** Returns the content of a file, which must be UTF-8. */
+  readText(name: string): string;
+  /** Creates or replaces a file. It is kept if the outputs of the call select it. */
+  write(name: string, data: string | ArrayBuffer | ArrayBufferView): void;
+};
+
 /** Values that outlive a task, such as cursors and counters. */
 export interface State {
   /** The values that all tasks of the namespace share. */

@@ -5,6 +5,7 @@ export { context, loadCheckpoint, progress, saveCheckpoint } from "./src/context
 export {
   Cancelled, DefinitionError, Fatal, HostError, InvalidArguments, InvalidResult, Retry, RunError, Skip, SoftTimeout, TaskError, TimeoutError,
 } from "./src/errors.js";
+export { files } from "./src/files.js";
 export { http } from "./src/http.js";
 export { defer, replace, sleep, waitFor } from "./src/run.js";
 export * as schema from "./src/schema.js";

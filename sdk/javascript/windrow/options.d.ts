@@ -23,6 +23,8 @@ export interface RetryPolicy {
 
 /** Options that a task can set for all its calls. */
 export interface CallOptions {
+  /** The files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
   /** The queue in which the task waits. */
   queue?: string;
   /** The rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -59,7 +61,7 @@ export interface CallOptions {
   resultTtl?: Duration;
   /** Your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** The arguments to hide from readers, such as kwargs.password and args.0. */
+  /** The arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** The error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
@@ -67,6 +69,8 @@ export interface CallOptions {
 
 /** The options of one call. */
 export interface SingleCallOptions extends CallOptions {
+  /** The files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
   /** The delay before the task starts, such as 30s. */
   countdown?: Duration;
   /** The earliest start, such as 2026-01-31T09:30:00Z. It cannot be combined with `countdown`. */

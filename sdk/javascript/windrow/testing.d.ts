@@ -14,6 +14,8 @@ export interface Outcome<R = any> {
   readonly sharedState: Record<string, any>;
   /** The data of the asset events that the task has caused, by asset. */
   readonly events: Record<string, any[]>;
+  /** All files after the task, by name. */
+  readonly files: Record<string, Uint8Array>;
   /** The canvases that the task has started. */
   readonly runs: any[];
   /** The durations of sleep and defer. */
@@ -41,6 +43,8 @@ export interface Settings {
   /** The values of the namespace, by name. */
   secrets?: Record<string, string>;
   variables?: Record<string, unknown>;
+  /** The files of the call, by name. */
+  files?: Record<string, string | Uint8Array>;
   /** A function for each task of another module, by its full name. */
   tasks?: Record<string, (...args: any[]) => unknown>;
 }

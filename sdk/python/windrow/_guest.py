@@ -221,9 +221,11 @@ def run() -> int:
     _process.begin_attempt()
     _unavailable.in_attempt = True
     shares = envelope.endswith(b',"share_files":true}')  # the runner decodes the envelope later
+    has_files = envelope.endswith((b',"files":true}', b',"files":true,"share_files":true}'))
     try:
-        if shares:
+        if shares or has_files:
             _shared_files.load()
+        if shares:
             _wait.around.append(_shared_files.exchanged)
         status = int(_runner.run(envelope))
         if status == 0:
@@ -232,6 +234,8 @@ def run() -> int:
             check()
         if status == 0 and shares:
             _shared_files.save()
+        if status == 0 and has_files:
+            _shared_files.offer_outputs()
     except (OSError, MemoryError) as e:
         status = _failure.report(e)
     if _unavailable.failure:

@@ -38,6 +38,14 @@ class Call(_Call, total=False):
     """any JSON value, including null, instead of `args` and `kwargs`"""
     argv: list[str]
     """`argv` lists the arguments for a command after its own name, such as [`--width`, `80`]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions."""
+    files: dict[str, str]
+    """`files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named `stdin` as its stdin."""
+    outputs: list[str]
+    """`outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing."""
+    env: dict[str, str]
+    """`env` lists the environment variables of a command. They can have 32 KiB in total."""
+    exit_codes: list[int]
+    """`exit_codes` lists the exit codes with which a command succeeds."""
     queue: str
     """`queue` is the queue in which the task waits."""
     priority: int
@@ -101,13 +109,13 @@ class Call(_Call, total=False):
     shadow: str
     """`shadow` is the name that lists and events show instead of the task's name."""
     redact: list[str]
-    """`redact` lists the arguments to hide from readers, such as kwargs.password and args.0."""
+    """`redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN."""
     expected: list[str]
     """`expected` lists the error types to mark as expected. Such an error has `expected`: true, so that you can leave it out of alerts."""
     stdin: Literal["json", "raw", "base64"]
     """`stdin` is the form in which a command receives `input`: `raw` passes a string as plain text, and `base64` passes the decoded bytes."""
-    output: Literal["auto", "json", "text", "base64"]
-    """`output` is the form in which a command's stdout becomes the result. With `auto`, it is JSON if it is valid JSON, and otherwise text; broken JSON is an error."""
+    output: Literal["auto", "json", "text", "base64", "file"]
+    """`output` is the form in which a command's stdout becomes the result. With `auto`, it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With `file`, the result is null, and stdout can have any bytes."""
 
 
 Canvas = Union["Call", dict[str, Any]]
@@ -275,6 +283,17 @@ class Event(_Event, total=False):
 
 Expires = Union[str, float]
 """Expires defines when a task that has not started expires, as Celery's expires: a duration after its submission, or a time. Exactly one field is set."""
+
+
+class File(TypedDict):
+    """File is an output of a task."""
+
+    name: str
+    """path below /tmp"""
+    size: int
+    """in bytes"""
+    digest: str
+    """with which another call can name the file"""
 
 
 class _IsolatedEntry(TypedDict):
@@ -624,7 +643,7 @@ class _Task(TypedDict):
 
 
 class Task(_Task, total=False):
-    """Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `arg_names`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers` and `attempts`. Large inputs and results are included like small ones, together with their digest."""
+    """Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `arg_names`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers`, `attempts`, and all fields about files, variables and exit codes. Large inputs and results are included like small ones, together with their digest."""
 
     client_id: str
     """the id that the client chose"""
@@ -646,6 +665,18 @@ class Task(_Task, total=False):
     input_digest: str
     argv: list[str]
     """the program's arguments, without its name"""
+    input_files: dict[str, str]
+    """`input_files` has the digest for each file of the call."""
+    outputs: list[str]
+    """names and patterns of the files to keep"""
+    env: dict[str, str]
+    """environment variables of the call"""
+    exit_codes: list[int]
+    """the codes that mean success, unless that is only 0"""
+    exit_code: int
+    """`exit_code` is the code with which a finished command has exited."""
+    files: list[File]
+    """`files` lists the outputs that a successful task has kept, ordered by name."""
     result: Any
     result_digest: str
     error: Error
@@ -755,6 +786,8 @@ class WorkflowStart(TypedDict, total=False):
     """WorkflowStart is the body of POST /v1/workflows/{name}/runs. It can be {} if all parameters have defaults."""
 
     params: dict[str, Any]
+    files: dict[str, str]
+    """`files` has the digest for each file of the run. Steps read them as run.files."""
     logical_date: Time
     """`logical_date` and the data interval have the same meaning as in Airflow."""
     data_interval_start: Time
@@ -764,7 +797,7 @@ class WorkflowStart(TypedDict, total=False):
     labels: dict[str, str]
     note: str
     again: str
-    """`again` is the id of an earlier run of the workflow. The new run copies its parameters, dates and labels unless they are set. It uses the newest version or the one in `version`."""
+    """`again` is the id of an earlier run of the workflow. The new run copies its parameters, files, dates and labels unless they are set. It uses the newest version or the one in `version`."""
     rerun_of: str
     """`rerun_of` is another name for `again`."""
     idempotency_key: str

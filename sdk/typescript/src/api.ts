@@ -184,6 +184,14 @@ export interface Branch {
   input?: unknown;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -246,14 +254,14 @@ export interface Branch {
   headers?: Record<string, unknown>;
   /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
 }
 
 /** Call submits one task. Only `task` is required. An option that is missing, null or an empty string is unset, so its default applies. False, 0 and an empty list are values, and override a default. */
@@ -268,6 +276,14 @@ export interface Call {
   input?: unknown;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -330,14 +346,14 @@ export interface Call {
   headers?: Record<string, unknown>;
   /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
 }
 
 /** Canvas combines tasks, as in Celery. It is a signature if Call is set, otherwise one of Chain, Group, Chord, Map, Starmap and Chunks. Link, LinkError and Labels apply to the whole canvas; a signature has them in its Call. */
@@ -650,6 +666,16 @@ export interface FailureGroup {
   timezone?: string;
 }
 
+/** File is an output of a task. */
+export interface File {
+  /** path below /tmp */
+  name: string;
+  /** in bytes */
+  size: number;
+  /** with which another call can name the file */
+  digest: string;
+}
+
 /** Finding is a problem of a node or of the whole cluster. */
 export interface Finding {
   /** "error" if something fails or data is at risk, else "warning" */
@@ -735,6 +761,14 @@ export interface MapBody {
   input?: unknown;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -797,14 +831,14 @@ export interface MapBody {
   headers?: Record<string, unknown>;
   /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
   workflow?: ChildWorkflow;
 }
 
@@ -1301,6 +1335,12 @@ export interface Route {
   match: string;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -1337,14 +1377,14 @@ export interface Route {
   result_ttl?: Duration;
   /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
 }
 
 /** Routes is the body of PUT /v1/routes and the response to GET /v1/routes. The first route that matches a task applies. */
@@ -1625,6 +1665,14 @@ export interface ScheduleDefinition {
   input?: unknown;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -1685,14 +1733,14 @@ export interface ScheduleDefinition {
   headers?: Record<string, unknown>;
   /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
   canvas?: Canvas;
   /** `workflow` runs with `params` as its parameters. */
   workflow?: string;
@@ -1786,6 +1834,14 @@ export interface ShortCircuit {
   input?: unknown;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -1848,14 +1904,14 @@ export interface ShortCircuit {
   headers?: Record<string, unknown>;
   /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
   /** `latest` continues only in the latest run of the workflow's schedule. */
   latest?: boolean;
   /** `direct` skips only the direct downstream steps. The trigger rules of the other steps apply as usual. */
@@ -2055,7 +2111,7 @@ export interface SystemProblem {
   name: string;
 }
 
-/** Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `arg_names`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers` and `attempts`. Large inputs and results are included like small ones, together with their digest. */
+/** Task is a task, as GET /v1/tasks/{id} returns it. Lists omit `args`, `arg_names`, `kwargs`, `input`, `argv`, `result`, `labels`, `headers`, `attempts`, and all fields about files, variables and exit codes. Large inputs and results are included like small ones, together with their digest. */
 export interface Task {
   id: string;
   /** the id that the client chose */
@@ -2085,6 +2141,18 @@ export interface Task {
   input_digest?: string;
   /** the program's arguments, without its name */
   argv?: string[];
+  /** `input_files` has the digest for each file of the call. */
+  input_files?: Record<string, string>;
+  /** names and patterns of the files to keep */
+  outputs?: string[];
+  /** environment variables of the call */
+  env?: Record<string, string>;
+  /** the codes that mean success, unless that is only 0 */
+  exit_codes?: number[];
+  /** `exit_code` is the code with which a finished command has exited. */
+  exit_code?: number;
+  /** `files` lists the outputs that a successful task has kept, ordered by name. */
+  files?: File[];
   result?: unknown;
   result_digest?: string;
   error?: Error;
@@ -2535,6 +2603,12 @@ export interface WorkflowGroup {
   wait_for_past?: boolean;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -2575,14 +2649,14 @@ export interface WorkflowGroup {
   result_ttl?: Duration;
   /** `labels` are your own names and values, by which you can list and revoke tasks. */
   labels?: Record<string, string>;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
 }
 
 export interface WorkflowList {
@@ -2602,6 +2676,14 @@ export interface WorkflowNode {
   input?: unknown;
   /** `argv` lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in total. An empty list overrides the module's default. In workflows, they can contain expressions. */
   argv?: string[];
+  /** `files` are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the one named "stdin" as its stdin. */
+  files?: Record<string, string>;
+  /** `outputs` lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing. */
+  outputs?: string[];
+  /** `env` lists the environment variables of a command. They can have 32 KiB in total. */
+  env?: Record<string, string>;
+  /** `exit_codes` lists the exit codes with which a command succeeds. */
+  exit_codes?: number[];
   /** `queue` is the queue in which the task waits. */
   queue?: string;
   /** `priority` is the rank of the task in its queue, from 0 to 9, highest first. A waiting task gains one step per minute. */
@@ -2664,14 +2746,14 @@ export interface WorkflowNode {
   headers?: Record<string, unknown>;
   /** `shadow` is the name that lists and events show instead of the task's name. */
   shadow?: string;
-  /** `redact` lists the arguments to hide from readers, such as kwargs.password and args.0. */
+  /** `redact` lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN. */
   redact?: string[];
   /** `expected` lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it out of alerts. */
   expected?: string[];
   /** `stdin` is the form in which a command receives `input`: "raw" passes a string as plain text, and "base64" passes the decoded bytes. */
   stdin?: "json" | "raw" | "base64";
-  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. */
-  output?: "auto" | "json" | "text" | "base64";
+  /** `output` is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes. */
+  output?: "auto" | "json" | "text" | "base64" | "file";
   /** One of these fields replaces the task. */
   map?: DynamicMap;
   branch?: Branch;
@@ -2714,6 +2796,8 @@ export type WorkflowSchedule = string | { cron?: string; days?: "either" | "both
 /** WorkflowStart is the body of POST /v1/workflows/{name}/runs. It can be {} if all parameters have defaults. */
 export interface WorkflowStart {
   params?: Record<string, unknown>;
+  /** `files` has the digest for each file of the run. Steps read them as run.files. */
+  files?: Record<string, string>;
   /** `logical_date` and the data interval have the same meaning as in Airflow. */
   logical_date?: Time;
   data_interval_start?: Time;
@@ -2722,7 +2806,7 @@ export interface WorkflowStart {
   version?: number;
   labels?: Record<string, string>;
   note?: string;
-  /** `again` is the id of an earlier run of the workflow. The new run copies its parameters, dates and labels unless they are set. It uses the newest version or the one in `version`. */
+  /** `again` is the id of an earlier run of the workflow. The new run copies its parameters, files, dates and labels unless they are set. It uses the newest version or the one in `version`. */
   again?: string;
   /** `rerun_of` is another name for `again`. */
   rerun_of?: string;

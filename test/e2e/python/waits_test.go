@@ -102,6 +102,13 @@ def keeps_files():
             assert file.read(9) == content[9 * step :][:9] and Path("/tmp/small").read_text() == str(step)
     return Path("/tmp/large").read_bytes() == content
 
+@task
+def appends(waits):
+    for _ in range(waits):
+        with open("/tmp/data", "ab") as file:
+            file.write(b"!")
+        sleep(0)
+
 @workflow(share_files=True)
 def waits_with_files():
     return keeps_files()
@@ -113,6 +120,7 @@ func checkWaits(t *testing.T, c *windrow.Client) {
 	if _, err := source.Push(t, c, "functions", "job.py", map[string]string{"job.py": functionsInPython}); err != nil {
 		t.Fatal(err)
 	}
+	testnode.CheckFiles(t, c, "functions.appends")
 	for name, want := range map[string]string{
 		"scatters": "500", "polls": "true", "in_threads": "[0,1,2,3,4]", "retries": "[1,1]", "mixes": "[1,3,2]", "conflicts": `"state_conflict"`,
 		"receives": "[17,17]",

@@ -21,7 +21,7 @@ const serverModules = new Set(
 const advice = [
   [/^(http|http2|https|net|tls|dns|dgram)$/, 'use http("CONNECTION") for HTTP requests'],
   [/^(child_process|cluster|worker_threads)$/, "start other tasks with delay"],
-  [/^fs$/, "import data as JSON or from a module, and store results in another system"],
+  [/^fs$/, 'import data as JSON or from a module, and use files of "windrow" for the files of a call'],
 ];
 
 function missing(name, importer, reason) {

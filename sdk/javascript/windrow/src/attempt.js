@@ -2,6 +2,7 @@
 import { ask, FAIL, LOG, OUTPUT, REMAINING, WAIT } from "./host.js";
 import { Cancelled, Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, trace } from "./errors.js";
 import { argumentsOf } from "./input.js";
+import { loadFiles, offerFiles } from "./files.js";
 import { Waits } from "./waits.js";
 import { tasks } from "./task.js";
 import { within } from "./current.js";
@@ -10,11 +11,17 @@ import { within } from "./current.js";
 export class Attempt {
   #end; // settles the promise of the outcome
   #waits;
+  #files;
   #abort; // controls the signal of the time limit
 
   constructor(host, call) {
     this.host = host;
     this.call = call;
+  }
+
+  /** The bytes of each file, by name. */
+  get files() {
+    return (this.#files ??= new Map());
   }
 
   get waits() {
@@ -45,9 +52,11 @@ export class Attempt {
       const task = tasks.get(this.call.task);
       if (!task) throw new Fatal(`this module has no task ${JSON.stringify(this.call.task)}`, { type: "unknown_task" });
       const args = argumentsOf(this.call, task.options.params, strict);
+      if (this.call.files) loadFiles(this.host, this.files);
       const result = await this.#outcome(() => task.handler(...args));
       if (this.suspension) this.#settle();
       else if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
+      if (this.call.files) offerFiles(this.host, this.files);
       return 0;
     } catch (error) {
       // A last wait starts the children of the clean-up, which a failure would drop.

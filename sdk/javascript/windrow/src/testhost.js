@@ -15,6 +15,7 @@ class Outcome {
   state = {}; // the key-value state after the task
   sharedState = {};
   events = {}; // the data of the asset events that the task has caused, by asset
+  files = {}; // the bytes of each file after the task
   runs = []; // the canvases that the task has started
   waits = []; // the durations of sleep and defer
   #result = null;

@@ -1,4 +1,4 @@
-"""The files that the steps of a workflow run share. docs/abi.md describes the format."""
+"""The files of a call, its outputs, and the files that the steps of a run share. docs/abi.md describes the format."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import io
 import itertools
 import json
 import os
+import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -40,6 +41,9 @@ _applied: list[bytes] = []
 _blank: set[str] = set()
 """Files that contain zeros during a wait, so that the record of the function needs no copy of them."""
 
+_inputs: set[str] = set()
+"""The files of the call. They are loaded once, so that a wait does not undo what the function has done with them."""
+
 
 class _Cluster(io.RawIOBase):
     """Reads the changes of earlier attempts, and writes those of this one."""
@@ -67,7 +71,7 @@ class _Cluster(io.RawIOBase):
 
 
 def load() -> None:
-    """Creates the files that earlier attempts of the run have left."""
+    """Creates the files that earlier attempts of the run have left, and those of the call."""
     _apply()
     at_start.clear()
     at_start.update(versions())
@@ -80,6 +84,11 @@ def _apply() -> None:
     for number, line in enumerate(layers):
         change = json.loads(line)
         path = change["path"]
+        if change.get("input"):  # these come last
+            if path in _inputs:
+                break
+            _create_input(change, layers.read)
+            continue
         if _applied[number : number + 1] == [line]:
             if path in _blank and "size" in change and not change.get("copy"):
                 _write(change, layers.read, "r+b")
@@ -115,6 +124,17 @@ def _apply() -> None:
     _blank.clear()
 
 
+def _create_input(change: dict[str, Any], read: Callable[[int], bytes]) -> None:
+    path = change["path"]
+    for folder in sys.path:
+        if f"{path}/".startswith(f"{os.path.abspath(folder)}/"):
+            raise PermissionError(f"the file {path} could hide code, because {folder!r} is in sys.path: rename it")
+    _inputs.add(path)
+    _remove(path)
+    _create_folder(os.path.dirname(path))
+    _write(change, read, "wb")
+
+
 def _write(change: dict[str, Any], read: Callable[[int], bytes], mode: str) -> None:
     with open(change["path"], mode) as file:
         file.truncate(size := change.get("size", 0))  # a file that grows needs twice the memory
@@ -128,7 +148,7 @@ def exchanged() -> Iterator[None]:
     """Passes on the changes before a wait, and loads those of other tasks after it."""
     try:
         save()
-        loaded = dict(received)
+        loaded = dict(received).keys() - _inputs
         for path, version in versions().items() & at_start.items():
             if version and version[0] > _PIECE and path in loaded and not _thread._count():
                 _blank.add(path)
@@ -182,9 +202,18 @@ def save() -> None:
                     layer.write(piece)
 
 
-def versions() -> Versions:
+def offer_outputs() -> None:
+    """Sends those files below /tmp that the call keeps."""
+    for path, version in sorted(versions("/tmp").items()):
+        if version and _host.call(_host.OFFER, json.dumps({"path": path, "size": version[0]}).encode()) == b"true":
+            with open(path, "rb") as file:
+                while piece := file.read(_PIECE):
+                    _host.call(_host.SHARE, piece)
+
+
+def versions(root: str = "/") -> Versions:
     found: Versions = {}
-    folders = ["/"]
+    folders = [root]
     while folders:
         for entry in os.scandir(folders.pop()):
             if not entry.is_dir():

@@ -4,6 +4,7 @@ Options = dict[str, tuple[str, tuple[int, int] | None]]
 """The kind and the range of each option."""
 
 TASK: Options = {
+    "outputs": ("strings", None),
     "queue": ("string", None),
     "priority": ("integer", (0, 9)),
     "expires": ("expiry", None),
@@ -27,6 +28,7 @@ TASK: Options = {
 }
 
 CALL_ONLY: Options = {
+    "files": ("labels", None),
     "countdown": ("duration", None),
     "eta": ("time", None),
     "id": ("string", None),

@@ -14,6 +14,7 @@ Errors = str | type[BaseException] | Iterable[str | type[BaseException]]
 
 
 class TaskDefaults(TypedDict, total=False):
+    outputs: Iterable[str] | None
     queue: str | None
     priority: int | None
     expires: Duration | datetime.date | None
@@ -37,6 +38,7 @@ class TaskDefaults(TypedDict, total=False):
 
 
 class CallOnly(TypedDict, total=False):
+    files: Mapping[str, object] | None
     countdown: Duration | None
     eta: datetime.date | str | None
     id: str | None
