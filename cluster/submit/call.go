@@ -64,7 +64,7 @@ func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 		s.Timeout = int64(l.TaskTimeout)
 	default:
 		if *c.Timeout <= 0 || c.Timeout.Std() > l.TaskTimeout {
-			return fieldError("timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String())
+			return fieldError("timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+": for more, start windrowd with a larger --max-timeout")
 		}
 		s.Timeout = int64(*c.Timeout)
 	}
@@ -76,7 +76,7 @@ func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 	}
 	if c.CPUTimeout != nil {
 		if *c.CPUTimeout <= 0 || c.CPUTimeout.Std() > l.TaskTimeout {
-			return fieldError("cpu_timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String())
+			return fieldError("cpu_timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+": for more, start windrowd with a larger --max-timeout")
 		}
 		s.CPUTimeout = int64(*c.CPUTimeout)
 	}
@@ -92,7 +92,7 @@ func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 func setResources(s *queue.Spec, c *wire.Call, l *Limits) error {
 	if c.Memory != nil {
 		if *c.Memory < minMemory || int64(*c.Memory) > l.Memory {
-			return fieldError("memory", "must be between 64KiB and "+mib(l.Memory))
+			return fieldError("memory", "must be between 64KiB and "+mib(l.Memory)+": for more, start windrowd with a larger --max-memory")
 		}
 		s.Memory = int64(*c.Memory)
 	}

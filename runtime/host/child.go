@@ -228,7 +228,7 @@ func (e exitEvent) why() (errType, message string) {
 	case errors.Is(e.err, os.ErrDeadlineExceeded):
 		return errCrashed, "the sandbox stopped in the middle of a message"
 	case outOfMemory(e.said):
-		return errOutOfMemory, "the sandbox exceeded its memory limit"
+		return errOutOfMemory, "the sandbox exceeded its memory limit: raise it with the option memory"
 	case e.werr != nil:
 		return errCrashed, e.werr.Error()
 	case hitGuardPage(e.state):

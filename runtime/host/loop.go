@@ -133,7 +133,7 @@ func (l *loop) accept(j *job) {
 	case l.closing != nil:
 		l.handBack(j)
 	case len(j.a.Input) > MaxInput:
-		l.fail(j, false, queue.ErrInputTooLarge, fmt.Sprintf("the input is larger than %s", size(MaxInput)))
+		l.fail(j, false, queue.ErrInputTooLarge, fmt.Sprintf("the input is larger than the fixed limit of %s: send it as a file", size(MaxInput)))
 	case j.a.Module.saved != nil && l.imported[j.a.Module.key()] != nil:
 		l.enqueue(l.imported[j.a.Module.key()], j)
 	default:

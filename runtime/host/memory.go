@@ -92,7 +92,8 @@ func (l *loop) enforceMemory() {
 	slices.SortFunc(busy, func(a, b *child) int { return cmp.Compare(b.resident, a.resident) })
 	// A guest's stack and tables have limits of their own, which are higher than that of the attempt.
 	if i := slices.IndexFunc(busy, func(c *child) bool { return c.resident > c.memory+overhead(c.loaded) }); i >= 0 {
-		l.kill(busy[i], errOutOfMemory, "killed because the node ran out of sandbox memory and this attempt exceeded its share")
+		l.kill(busy[i], errOutOfMemory, "killed because the node ran out of sandbox memory and this attempt exceeded its share: "+
+			"raise the option memory, or the node's --memory")
 		return
 	}
 	i := slices.IndexFunc(busy, (*child).mayRunAgain)

@@ -152,7 +152,11 @@ func tooMuchCPU(a *Attempt) string {
 }
 
 func tooLong(a *Attempt) *queue.Error {
-	return &queue.Error{Type: queue.ErrOutputTooLarge, Message: fmt.Sprintf("the task's output is larger than %s (as JSON)", size(a.maxOutput()))}
+	message := fmt.Sprintf("the task's output is larger than %s (as JSON): write it to a file, and keep that with the option outputs", size(a.maxOutput()))
+	if a.maxOutput() < DefaultMaxOutput {
+		message += ", or raise --max-value"
+	}
+	return &queue.Error{Type: queue.ErrOutputTooLarge, Message: message}
 }
 
 // isTypeName reports whether a guest can use a text as an error type.

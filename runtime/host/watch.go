@@ -136,7 +136,7 @@ func (l *loop) lookAtHead(c *child, j *job) {
 	}
 	c.resident, c.measured = c.memoryUse(), l.now
 	if c.resident > c.memory+mapSlack {
-		l.kill(c, errOutOfMemory, "the sandbox exceeded its memory limit")
+		l.kill(c, errOutOfMemory, "the sandbox exceeded its memory limit: raise it with the option memory")
 	}
 }
 

@@ -40,7 +40,7 @@ func (r *Receiver) complete(ctx context.Context, namespace string, a *archive, o
 		return nil
 	}
 	if limit := min(source.MaxCompressed, cmp.Or(r.Limits.ModuleBytes, source.MaxCompressed)); a.Size() > int64(limit) {
-		return &InvalidError{fmt.Errorf("the source archive is larger than %d MiB: remove files that the tasks do not need", limit>>20)}
+		return &InvalidError{fmt.Errorf("the source archive is larger than %d MiB: remove files that the tasks do not need, or raise --max-module", limit>>20)}
 	}
 	var missing []string
 	var parts []io.Reader

@@ -24,18 +24,23 @@ func startSyscalls(t *testing.T) *testnode.Node {
 	return n
 }
 
+func runSyscalls(t *testing.T, n *testnode.Node, calls []string) *wire.Task {
+	t.Helper()
+	input, _ := json.Marshal(strings.Join(calls, "\n"))
+	task, err := n.Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "syscalls.main", Input: input, Stdin: "raw"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return task
+}
+
 // askSandbox returns each call with its answer.
 func askSandbox(t *testing.T, n *testnode.Node, calls []string) []string {
 	t.Helper()
-	call, _ := json.Marshal(map[string]string{"task": "syscalls.main", "input": strings.Join(calls, "\n"), "stdin": "raw", "memory": "256MiB"})
-	answer := n.Do("POST", "/v1/tasks?wait=2m", bytes.NewReader(call), "Content-Type: application/json")
-	var task wire.Task
-	if err := json.Unmarshal(answer.Body, &task); err != nil || task.State != "success" {
-		t.Fatalf("%.2000s", answer.Body)
-	}
+	task := runSyscalls(t, n, calls)
 	var text string
-	if err := json.Unmarshal(task.Result, &text); err != nil {
-		t.Fatal(err)
+	if err := json.Unmarshal(task.Result, &text); err != nil || task.Error != nil {
+		t.Fatal(err, task.Error)
 	}
 	return strings.Split(text, "\n")
 }
@@ -86,6 +91,19 @@ func TestSyscalls_answerLikeWasmtime(t *testing.T) {
 		})))
 	}
 	compare(t, askSandbox(t, startSyscalls(t), calls), want)
+}
+
+func TestCommand_failsAtALimitEvenIfItIgnoresTheError(t *testing.T) {
+	t.Parallel()
+	n := startSyscalls(t)
+	for advice, calls := range map[string][]string{
+		"64 MiB for memory and files: raise it with the option memory": {"begin", "open 0 a create,write 1", "pwrite 1 1 104857600"},
+		"limit of 65,536 files": slices.Repeat([]string{"begin"}, 65_536),
+	} {
+		if e := runSyscalls(t, n, calls).Error; e == nil || e.Type != "out_of_memory" || !strings.Contains(e.Message, advice) {
+			t.Errorf("got %+v, want %q", e, advice)
+		}
+	}
 }
 
 // The calls of random scenarios. A word in capitals stands for one of its choices.
