@@ -194,3 +194,11 @@ func (r leaderConnector) Connect(ctx context.Context, h *workerproto.Hello) (wor
 	}}
 	return c.Connect(ctx, h)
 }
+
+// ChildrenTakeNewCode implements lead.Machine.
+func (p currentMachine) ChildrenTakeNewCode(task queue.ID) bool {
+	return p.Machine().ChildrenTakeNewCode(task)
+}
+
+// HasStage implements lead.Machine.
+func (p currentMachine) HasStage(id queue.ID) bool { return p.Machine().HasStage(id) }

@@ -24,10 +24,14 @@ type Outcome struct {
 	// Progress is the last progress report, one JSON text of at most
 	// MaxProgress bytes, or nil.
 	Progress []byte
-	// Children lists the child runs that the attempt starts if it is OK. If
-	// Defer is not nil, the task is deferred.
+	// Children lists the child runs that the attempt has requested. They also start if it has failed.
 	Children []ChildRun
-	Defer    *Deferral
+	// ChildrenBlob is the digest of a ChildList that is too large for a report. Children is nil then.
+	ChildrenBlob string
+	// Defer is set if the task must wait.
+	Defer *Deferral
+	// Interruption is ErrRevoked or ErrTimeout if the cancellation was raised in the running code.
+	Interruption string
 	// Skip lists the downstream nodes that this branch has not chosen.
 	Skip []uint32
 	// State lists the changes of the key-value state that take effect if the attempt is
@@ -183,7 +187,21 @@ type Deferral struct {
 	Signals []string
 	// Cancelled reports that the function knows of its revoke, and waits while it cleans up.
 	Cancelled bool
+	// CancelRun is a child run to cancel, and Send a signal to deliver. They take effect
+	// together with the wait, and therefore exactly once.
+	CancelRun ID
+	Send      *Signal
 }
+
+// Signal is a signal that one task sends to another.
+type Signal struct {
+	To    ID // a task, or a run that has only one
+	Name  string
+	Value []byte // one JSON text
+}
+
+// ChildList is the format of Outcome.ChildrenBlob.
+type ChildList struct{ Children []ChildRun }
 
 // ChildRun is a canvas that a guest submits. Its run starts when the result of
 // the attempt is accepted. If the result is refused, it never starts.
@@ -246,7 +264,7 @@ func (r *OpaqueRecord) Blobs() []string {
 // Waits reports whether the attempt has ended in a wait at which its function continues.
 func (o *Outcome) Waits() bool { return o.OK && o.Record != nil && o.Defer != nil && !o.Defer.Replace }
 
-// Fail turns a successful attempt into a failed one, none of whose requests take effect.
+// Fail turns a successful attempt into a failed one. Of its requests, only the child runs remain.
 func (o *Outcome) Fail(e *Error) {
 	o.OK = false
 	o.Error = e
@@ -256,7 +274,6 @@ func (o *Outcome) Fail(e *Error) {
 	if o.Artifacts.Stdout.NeedsResult() {
 		o.Artifacts.DropStdout()
 	}
-	o.Children = nil
 	o.Defer = nil
 	o.State = nil
 	o.Record = nil

@@ -10,6 +10,7 @@ type Sentence struct {
 // Sentences lists all reasons. It must not be modified.
 var Sentences = []Sentence{
 	// Errors of tasks and runs.
+	{"attempt_timeout", "", "the task was cancelled because an attempt reached its timeout"},
 	{"cancelled_before_start", "", "the run was cancelled before this task started"},
 	{"child_run_refused", "cause", "cannot start a child run: %s"},
 	{"debounced", "task key", "replaced by task %s, a newer call with debounce key %q"},
@@ -23,11 +24,12 @@ var Sentences = []Sentence{
 	{"not_retried", "cause task",
 		"%s\nThe retry policy was not applied, because the function has already waited or committed, and a retry would repeat that work. " +
 			"To repair it, run windrow task retry %s"},
+	{"not_a_child", "run", "run %s was not started by this task, which can cancel only its own children"},
 	{"nothing_to_run", "", "there is nothing to run"},
 	{"past_failed", "node run",
 		"step %s did not succeed in run %s, the run before, and this step has depends_on_past: clear or mark it there, then clear this step"},
 	{"quota_deadlock", "cause", "all unfinished tasks of the namespace wait for the quota or for child runs, so none can finish: %s"},
-	{"record_refused", "cause", "cannot store the record of the waiting function: %s"},
+	{"record_refused", "cause", "cannot store the record of the durable function: %s"},
 	{"rejected", "", "a person has rejected this approval"},
 	{"replacement_cancelled", "run", "run %s, which replaces this task, was cancelled"},
 	{"replacement_deleted", "run", "run %s, which replaces this task, is no longer stored"},
@@ -46,6 +48,7 @@ var Sentences = []Sentence{
 	{"too_many_file_changes", "limit", "%d attempts of this run have changed its shared files, which is the limit: delete temporary files before a task ends"},
 	{"too_deep", "limit", "child tasks are nested %d levels deep, which is the limit"},
 	{"too_many_waiting_tasks", "limit run", "%d tasks already wait for run %s, which is the limit: let one task wait and start the others"},
+	{"total_timeout", "", "the task was cancelled because it exceeded its total_timeout"},
 	{"unique_key_taken", "key", "an unfinished task has unique_key %q"},
 	{"upstream_failed", "task", "not run because task %s failed"},
 	{"worker_lost", "", "the worker's session ended during the attempt"},
@@ -124,6 +127,7 @@ var Sentences = []Sentence{
 	{"schedules_too_large", "namespace limit_mib",
 		"the schedules of namespace %q are too large: the limit is %d MiB in total. Delete some, or store large arguments as blobs"},
 	{"session_ended", "session", "session %s has ended"},
+	{"signal_to_many_tasks", "run", "run %s is not a single task: send the signal to the id of one of its tasks"},
 	{"signal_without_code", "task", "task %s is a step without code: send the signal to its run"},
 	{"signals_too_large", "run limit_kib",
 		"the stored signals of run %s reach the limit of %d KiB: send this one once a step waits for it, or pass a reference to large data"},

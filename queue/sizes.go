@@ -56,12 +56,13 @@ const (
 	MaxProgress = 4 << 10
 	// MaxError is the limit for type, message and trace of an error together.
 	MaxError = 64 << 10
-	// MaxRequests is the limit for the child runs, the deferral and the changes of the
-	// key-value state of one attempt together.
+	// MaxChildBytes is the limit for the canvases of an attempt's child runs. Above MaxInline, they travel as a blob.
+	MaxChildBytes = 64 << 20
+	// MaxRequests is the limit for the deferral and the changes of the key-value state of one attempt together.
 	MaxRequests = CommandSize
 	// MaxOutcome is the limit for the outcome of an attempt, as computed by
 	// Outcome.Size.
-	MaxOutcome = MaxInline + LogTail + MaxProgress + MaxError + MaxRequests + MaxInline/2 + MaxInlineRecord + MaxRecordDigests + maxArtifacts
+	MaxOutcome = 2*MaxInline + LogTail + MaxProgress + MaxError + MaxRequests + MaxInline/2 + MaxInlineRecord + MaxRecordDigests + maxArtifacts
 	// MaxInlineStdout is the limit for a stdout that is stored in the record of its task.
 	MaxInlineStdout = 1 << 10
 	// MaxFileName is the limit for the name of a file, with its folders.
@@ -88,6 +89,8 @@ const (
 	// MaxTaskBlobs is the limit of blobs that an unfinished task references. They are those of its call, the arguments,
 	// result, stdout and log of each stored attempt, and the files and outputs of the last one.
 	MaxTaskBlobs = MaxCallBlobs + 4*MaxAttempts + 2*MaxFiles
+	// MaxChildren is the number of child runs that one attempt can request.
+	MaxChildren = 10_000
 	// MaxFileLayers is the number of attempts that can change the shared files of one run.
 	MaxFileLayers = 1000
 )
@@ -96,20 +99,29 @@ const (
 func (o *Outcome) Size() int {
 	n := outcomeOverhead + len(o.Result) + len(o.Blob) + len(o.Log) + len(o.LogBlob) + len(o.Layer) + len(o.Progress) + 5*len(o.Skip)
 	n += o.Artifacts.size()
-	for i := range o.Children {
-		n += 32 + len(o.Children[i].Canvas)
-	}
+	n += ChildrenSize(o.Children) + len(o.ChildrenBlob) + len(o.Interruption)
 	for i := range o.State {
 		n += o.State[i].Size()
 	}
 	if d := o.Defer; d != nil {
-		n += 32 + len(d.State) + 17*len(d.Wait) + textsSize(d.Signals)
+		n += 64 + len(d.State) + 17*len(d.Wait) + textsSize(d.Signals)
+		if d.Send != nil {
+			n += 32 + len(d.Send.Name) + len(d.Send.Value)
+		}
 	}
 	if r := o.Record; r != nil {
 		n += 32 + len(r.Data) + len(r.Blob) + len(r.Base) + textsSize(r.Code)
 	}
 	if e := o.Error; e != nil {
 		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace) + len(e.Reason.Code) + len(e.Reason.Details)
+	}
+	return n
+}
+
+// ChildrenSize returns an upper bound for the encoded size of child runs.
+func ChildrenSize(children []ChildRun) (n int) {
+	for i := range children {
+		n += 32 + len(children[i].Canvas)
 	}
 	return n
 }

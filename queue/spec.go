@@ -32,6 +32,10 @@ type Spec struct {
 	Retry         Retry
 	// Expected lists the error types that are marked as expected.
 	Expected []string
+	// TotalTimeout limits the whole task, with its waits and retries. It is 0 for no limit.
+	TotalTimeout int64
+	// VersionNamed is set if the caller has chosen Version. The task and its children then never move to newer code.
+	VersionNamed bool
 }
 
 // IsNamed reports whether name selects the task: its full name, MODULE.TASK, or MODULE for all

@@ -1,5 +1,7 @@
 package queue
 
+import "cmp"
+
 // AttemptEnd holds all facts that decide what happens to a task after an attempt.
 type AttemptEnd struct {
 	// Error is the error of the attempt, or nil if it succeeded.
@@ -21,20 +23,17 @@ type AttemptEnd struct {
 	// NeedsDecision reports that the leader must evaluate a result before the task can end.
 	NeedsDecision bool
 
-	// Revoked reports that the task was revoked during the attempt.
+	// Cancelled reports that the task was cancelled before or during the attempt, for whatever reason.
+	Cancelled bool
+	// SawCancellation reports that the cancellation was raised in the function, which has been cleaning up since.
+	SawCancellation bool
+	// Revoked reports that a user has revoked the task with terminate, which allows no clean-up.
 	Revoked bool
 	// Terminated reports that the worker was told to kill the attempt. Without Revoked, the
 	// reason was that an operator stopped the task's namespace or module.
 	Terminated bool
 	// Stopped reports that the namespace or module is stopped now.
 	Stopped bool
-
-	// Resumed reports that the attempt continued a durable function after a wait.
-	Resumed bool
-	// CleaningUp reports that the function was revoked, and runs only to clean up.
-	CleaningUp bool
-	// SawCancellation reports that one of the function's waits has raised the cancellation.
-	SawCancellation bool
 }
 
 // Action is the next step of a task after an attempt.
@@ -58,61 +57,24 @@ const (
 	ActionRollBack  Action = "roll_back" // after a conflict in the key-value state, at the cost of a retry
 )
 
-// Revocation says how a revoke affects an attempt that has ended.
-type Revocation string
-
-// The effects of a revoke.
-const (
-	// RevokeNoEffect means that there was no revoke, or that the function is still cleaning up.
-	RevokeNoEffect Revocation = ""
-	// RevokeForbidsMore lets a finished result stand, but allows no child, deferral or retry.
-	RevokeForbidsMore Revocation = "forbids_more"
-	// RevokeStartsCleanup raises the cancellation at the wait that the function has just reached.
-	RevokeStartsCleanup Revocation = "starts_cleanup"
-	// RevokeCaught means that the function caught the cancellation and returned. Its result is
-	// discarded. Its requests take effect, unless a second revoke has terminated it.
-	RevokeCaught Revocation = "caught"
-	// RevokePropagated means that the cancellation left the function, which is not a failure.
-	RevokePropagated Revocation = "propagated"
-)
-
-// Verdict is the decision about a task after an attempt.
-type Verdict struct {
-	Action     Action
-	Revocation Revocation
-	// DropRequests reports that a revoke keeps the requests of a successful attempt from taking effect.
-	DropRequests bool
-}
-
 // Verdict decides what happens to the task. The order of the cases is their precedence.
-func (e *AttemptEnd) Verdict() Verdict {
-	if e.interrupted() {
-		return Verdict{Action: ActionRequeue}
-	}
-	if e.lost() {
-		return Verdict{Action: ActionRedeliver}
-	}
-	v := Verdict{Revocation: e.revocation()}
-	unfinished := e.StartsChildren || e.Defers || e.NeedsDecision
-	forbidsMore := v.Revocation == RevokeForbidsMore || v.Revocation == RevokeCaught && e.Revoked
+func (e *AttemptEnd) Verdict() Action {
+	err := cmp.Or(e.Error, e.Rejection)
 	switch {
-	case e.Error != nil:
-		v.Action = e.afterFailure(e.Error, v.Revocation)
-	case forbidsMore && (unfinished || e.Rejection != nil):
-		v.Action = ActionRevoke
-		v.DropRequests = true
-	case e.Rejection != nil:
-		v.Action = e.afterFailure(e.Rejection, v.Revocation)
-	case v.Revocation == RevokeCaught:
-		v.Action = ActionRevoke
+	case e.interrupted():
+		return ActionRequeue
+	case e.lost():
+		return ActionRedeliver
+	case e.Cancelled, e.SawCancellation, e.Revoked:
+		return e.afterCancellation(err)
+	case err != nil:
+		return e.afterFailure(err)
 	case e.Defers:
-		v.Action = ActionDefer
+		return ActionDefer
 	case e.NeedsDecision:
-		v.Action = ActionDecide
-	default:
-		v.Action = ActionSucceed
+		return ActionDecide
 	}
-	return v
+	return ActionSucceed
 }
 
 // interrupted reports whether a stop of the namespace or module killed the attempt, or forbids
@@ -132,38 +94,39 @@ func (e *AttemptEnd) lost() bool {
 	return e.Error != nil && (e.Error.IsLoss() || e.Error.Type == ErrOutage && e.AckEarly)
 }
 
-func (e *AttemptEnd) revocation() Revocation {
-	if e.Waits && e.Revoked && !e.Terminated {
-		return RevokeStartsCleanup
-	}
-	if e.CleaningUp && e.Resumed && !e.Waits {
+// afterCancellation lets the current call of a cancelled task run to its end, but allows no new call.
+// If the function ends before the cancellation reaches it, its result or error stands.
+func (e *AttemptEnd) afterCancellation(err *Error) Action {
+	if err == nil {
 		switch {
-		case e.Error == nil && e.SawCancellation && !e.Defers:
-			return RevokeCaught
-		case e.Error == nil: // no wait is left at which the cancellation could be raised
-			return RevokeForbidsMore
-		case e.Error.Type == ErrCancelled:
-			return RevokePropagated
+		case e.Waits && !e.Revoked:
+			return ActionDefer
+		case e.SawCancellation, e.Defers, e.NeedsDecision:
+			return ActionRevoke
 		}
+		return ActionSucceed
 	}
-	if e.Revoked {
-		return RevokeForbidsMore
+	usual := e.afterFailure(err)
+	switch {
+	case e.Revoked, err.Type == ErrCancelled:
+		return ActionRevoke
+	case usual != ActionRetry:
+		return usual
+	case e.SawCancellation: // the clean-up has failed
+		return ActionFail
 	}
-	return RevokeNoEffect
+	return ActionRevoke
 }
 
-func (e *AttemptEnd) afterFailure(err *Error, r Revocation) Action {
-	cleaningUp := e.CleaningUp || r == RevokeStartsCleanup
+func (e *AttemptEnd) afterFailure(err *Error) Action {
 	conflicts := err == e.Rejection && err.Type == ErrStateConflict // no exception has left the function
 	switch {
-	case r == RevokeForbidsMore, r == RevokePropagated, err.Type == ErrRevoked:
+	case err.Type == ErrRevoked:
 		return ActionRevoke
 	case err.Postpones(), err.Type == ErrOutage && e.Outages < OutageBackoff().Max:
 		return ActionPostpone
 	case conflicts && e.Retry.Allows(err, e.Retries):
 		return ActionRollBack
-	case cleaningUp: // a retry would repeat the work that was revoked
-		return ActionRevoke
 	case err.Type == ErrSkipped:
 		return ActionSkip
 	case e.Retry.Repeats(err, e.Retries, e.Durable):

@@ -47,6 +47,8 @@ type View struct {
 	WaitsFor string `codec:"-"`
 	// WaitsUntil is the time at which a deferred task continues at the latest, or 0.
 	WaitsUntil int64 `codec:"-"`
+	// UnreadSignals has the names of the signals that the task has not received, oldest first.
+	UnreadSignals []string
 	// Resumes counts how many times the task was deferred.
 	Resumes uint32
 	// Durable reports that the task's current call, or the call that failed, has waited or made an exactly_once commit.
@@ -68,6 +70,9 @@ type View struct {
 // WaitsForDecision is the value of [View.WaitsFor] for a workflow's node that
 // waits for the leader's decision.
 const WaitsForDecision = "decision"
+
+// WaitsForVersion is its value while the leader checks whether a deferred task can continue with newer code.
+const WaitsForVersion = "version"
 
 // Attempt is a finished attempt in a task's history.
 type Attempt struct {

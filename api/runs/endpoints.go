@@ -44,7 +44,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "A page of tasks.", endpoint.Of[wire.List[wire.RunTask]]()), Codes: []string{wire.CodeNotFound}},
 		{Method: "POST", Path: "/v1/runs/:id/cancel", Do: h.cancelRun, Tag: "runs", Needs: auth.Submit, Summary: "Cancel a run",
-			About:  "Waiting tasks never start. Running tasks are stopped.",
+			About:  "Waiting tasks never start. Running tasks are interrupted, and killed after a grace period. Durable functions clean up.",
 			Traits: endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Body: endpoint.Nothing(),
 			Replies: endpoint.Replies(200, "The run is cancelled, or will be within moments.", endpoint.Of[wire.Started]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeAlreadyEnded}},

@@ -30,7 +30,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 				Example: []any{endpoint.Object{"task": "echo.main", "input": 1}, endpoint.Object{"task": "echo.main", "input": 2}}},
 			Replies: endpoint.Replies(202, "Accepted.", endpoint.Of[wire.Batch]()), Codes: append([]string{"stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "POST", Path: "/v1/tasks/:id/revoke", Do: h.revokeTask, Tag: "tasks", Needs: auth.Submit, Summary: "Revoke a task",
-			About:   "Unless terminate is true, a running attempt continues, and a function that has waited can clean up.",
+			About:   "Unless terminate is true, a running attempt continues, and a durable function can clean up.",
 			Traits:  endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced,
 			Body:    endpoint.Of[wire.Revoke]().AsOptional().WithExample(endpoint.Object{"terminate": true}),
 			Replies: endpoint.Replies(200, "The task is revoked, or will be within moments.", endpoint.Of[wire.Submitted]()),

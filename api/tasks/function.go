@@ -45,7 +45,7 @@ func (h *Handlers) signalTask(req *endpoint.Request) error {
 
 // Records opens the records of functions.
 type Records interface {
-	// Stack returns the stack of a waiting function, without secrets.
+	// Stack returns the stack of a durable function, without secrets.
 	Stack(ctx context.Context, t *queue.Detail) (*wire.Stack, error)
 	// Failed returns the record of the last failed attempt.
 	Failed(ctx context.Context, t *queue.Detail) (*wire.TaskRecord, error)
@@ -76,7 +76,7 @@ func (h *Handlers) RecordEndpoints(r Records) []endpoint.Endpoint {
 			}}
 	}
 	return []endpoint.Endpoint{
-		get("stack", "Get a waiting function's stack", "The task does not change. Secrets and redacted arguments are masked.", endpoint.Of[wire.Stack](),
+		get("stack", "Get a durable function's stack", "The task does not change. Secrets and redacted arguments are masked.", endpoint.Of[wire.Stack](),
 			func(req *endpoint.Request, t *queue.Detail) (any, error) { return r.Stack(req.Context, t) }),
 		get("record", "Get a failed attempt's record", "`windrow task replay` repeats the attempt from it. Nothing is masked.", endpoint.Of[wire.TaskRecord](),
 			func(req *endpoint.Request, t *queue.Detail) (any, error) { return r.Failed(req.Context, t) }),

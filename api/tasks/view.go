@@ -42,6 +42,10 @@ func AppendView(b []byte, v *queue.View) []byte {
 	b = append(b, v.State.String()...)
 	b = append(b, '"')
 	b = endpoint.AppendOptional(b, `,"waits_for":`, v.WaitsFor)
+	if len(v.UnreadSignals) > 0 {
+		names, _ := json.Marshal(v.UnreadSignals) // strings always encode
+		b = append(append(b, `,"unread_signals":`...), names...)
+	}
 	if v.Spec.IgnoreResult {
 		b = append(b, `,"ignore_result":true`...)
 	}

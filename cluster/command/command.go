@@ -68,6 +68,12 @@ func (t *TaskResult) Size() int {
 	for i := range t.Runs {
 		n += t.Runs[i].Size()
 	}
+	for i := range t.Workflows {
+		n += SizeOf(&t.Workflows[i])
+	}
+	if t.ChildError != nil {
+		n += 8 + len(codec.Encode(t.ChildError))
+	}
 	return n
 }
 

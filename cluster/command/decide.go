@@ -13,6 +13,8 @@ type Decide struct {
 	Blobs     []string // digests that a large result references
 	StartTask *StartTask
 	Suspend   *Suspend
+	// Version is the version of its module with which a deferred task is called again, or 0 for other decisions.
+	Version uint32
 }
 
 // StartTask runs the task of a node.

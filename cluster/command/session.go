@@ -52,6 +52,12 @@ type TaskResult struct {
 	// Runs lists the child runs that the attempt starts. The leader creates
 	// them from the Children in Outcome.
 	Runs []NewRun
+	// StagedParts is the number of parts in which the leader has sent child runs ahead, see Stage.Children.
+	StagedParts uint32
+	// Workflows lists the children that are runs of workflows.
+	Workflows []StartRun
+	// ChildError is the error of the first child that the leader could not create.
+	ChildError *queue.Error
 }
 
 // Complete reports the results of assignments.

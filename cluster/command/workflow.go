@@ -22,6 +22,8 @@ type WorkflowOptions struct {
 	Leaves     bool // only the last nodes decide whether a run fails
 	FailFast   bool // the first failure stops the run
 	ShareFiles bool // the tasks of a run see each other's files
+	// ParamsDigest identifies the schema of the parameters. Queued runs move to a new version only if it stays the same.
+	ParamsDigest [16]byte
 }
 
 // StartRun starts a run of a workflow or adds it to its run queue.

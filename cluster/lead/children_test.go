@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -117,6 +119,10 @@ func (r *runs) Ensure(_ context.Context, digest string) error {
 
 func (r *runs) KeepAll(context.Context, []byte) (string, error) { return "", errors.New("not here") }
 
+func (r *runs) OpenValue(context.Context, string) (io.ReadCloser, int64, error) {
+	return nil, 0, errors.New("not here")
+}
+
 func runNo(n int) queue.ID {
 	return queue.ID{0, 0, 0, 0, 0, 2, 0x70, 0, 0x80, 10: byte(n >> 8), 11: byte(n)}
 }
@@ -220,47 +226,49 @@ func TestNextLeaderDecides(t *testing.T) {
 	})
 }
 
-func TestChildrenThatCannotBe(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t)
-		c.lead()
-		defer c.depose()
-		h := attachHand(t, c, "w", 1)
-		defer h.Close()
-		ask := func(n int, canvases ...string) (queue.View, error) {
-			id := c.submit(n, nil)
+func TestChildren_startUnlessTheyCannotExist(t *testing.T) {
+	noPool := `{"group":[` + strings.Repeat(`{"task":"mod.main"},`, 3000) + `{"task":"mod.main","pool":"none"}` + strings.Repeat(`,{"task":"mod.main"}`, 3000) + `]}`
+	for name, x := range map[string]struct {
+		canvases []string
+		leftOver bool // an interrupted report has staged a part
+		runs     int
+		want     string
+	}{
+		"one is invalid":         {[]string{`{"chain":[]}`, group(1)}, false, 1, "invalid_canvas"},
+		"many":                   {slices.Repeat([]string{group(1)}, 1200), false, 1200, "success"},
+		"after an interruption":  {[]string{group(300), group(201)}, true, 2, "success"},
+		"a large one is refused": {[]string{group(1), noPool, group(1)}, false, 2, "pool_not_found"},
+		"the leader cannot tell": {[]string{unknownTask}, false, 0, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t)
+			c.lead()
+			defer c.depose()
+			h := attachHand(t, c, "w", 1)
+			defer h.Close()
+			id := c.submit(1, nil)
 			a := h.take().Assignments[0]
-			o := queue.Outcome{OK: true, Result: []byte("1"), Started: 1}
-			for i, text := range canvases {
-				o.Children = append(o.Children, queue.ChildRun{ID: runNo(100*n + i), Canvas: []byte(text)})
+			o := queue.Outcome{OK: true, Started: 1}
+			for i, text := range x.canvases {
+				o.Children = append(o.Children, queue.ChildRun{ID: runNo(i), Canvas: []byte(text)})
 			}
-			r := &workerproto.Report{Results: []workerproto.Result{{ID: a.ID, Fence: a.Fence, Outcome: o}}}
-			_, err := h.Report(t.Context(), r)
-			if len(r.Results[0].Outcome.Children) != len(canvases) {
-				t.Error("the worker's own report was changed")
+			if x.leftOver {
+				_, err := c.Propose(t.Context(), &command.Stage{Namespace: "default", Stage: id, Children: true})
+				if reply := h.answer(&a, o); err != nil || len(reply.Later) != 1 {
+					t.Fatalf("%s: %+v, %v", name, reply, err)
+				}
 			}
+			h.answer(&a, o)
 			v, _, _ := c.ended(id)
-			return v, err
-		}
-		for n, x := range []struct {
-			canvases []string
-			want     string
-		}{
-			{[]string{group(1), `{"chain":[]}`}, "invalid_canvas: chain: "},
-			{[]string{group(300), group(201)}, "canvas_too_large: "},
-		} {
-			v, err := ask(n+1, x.canvases...)
-			if err != nil || v.State != queue.Failure || !strings.HasPrefix(v.Error.Type+": "+v.Error.Message, x.want) {
-				t.Errorf("%v: %+v, %v", x.canvases, v, err)
+			got := v.State.String()
+			if v.Error != nil {
+				got = v.Error.Type
 			}
-		}
-		if all := c.machine.Runs(); len(all) != 0 {
-			t.Errorf("%d runs began", len(all))
-		}
-		if v, err := ask(3, unknownTask); err != nil || v.State != 0 {
-			t.Errorf("a fault of the leader's is the task's: %+v", v)
-		}
-	})
+			if runs := len(c.machine.Runs()); got != x.want || runs != x.runs {
+				t.Errorf("%s: %q with %d runs", name, got, runs)
+			}
+		})
+	}
 }
 
 // During an upgrade, older servers may not know the command with a child run. Other results are

@@ -232,7 +232,7 @@ func (c *conn) takeKills() []workerproto.Kill {
 			c.signal()
 			continue
 		}
-		out = append(out, workerproto.Kill{ID: k.ID, Fence: k.Fence, Terminate: k.Terminate})
+		out = append(out, workerproto.Kill{ID: k.ID, Fence: k.Fence, Terminate: k.Terminate, Interrupt: k.Interrupt})
 	}
 	c.kills = keep
 	return out

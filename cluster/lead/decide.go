@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"sync"
 	"time"
@@ -28,6 +29,8 @@ type Runs interface {
 type Values interface {
 	// Ensure returns when a majority of servers has a value that this server has.
 	Ensure(ctx context.Context, digest string) error
+	// OpenValue opens a value, and returns its size.
+	OpenValue(ctx context.Context, digest string) (io.ReadCloser, int64, error)
 	// KeepAll stores a value on a majority of servers.
 	KeepAll(ctx context.Context, value []byte) (digest string, err error)
 }
@@ -202,9 +205,12 @@ func (d *decider) decide(ctx context.Context) {
 func (d *decider) decision(ctx context.Context, v *queue.View) (c *command.Decide, err error) {
 	key := decisionKeyOf(v)
 	err = d.cfg.Poison.Run(fmt.Sprintf("decision-%s-%d", key.id, key.n), d.inherited[key], func() (err error) {
-		if awaitsDecision(v) {
+		switch {
+		case awaitsDecision(v):
 			c, err = d.node(ctx, v)
-		} else {
+		case v.WaitsFor == queue.WaitsForVersion:
+			c, err = d.version(ctx, v)
+		default:
 			c, err = d.replaced(ctx, v)
 		}
 		return err
@@ -305,6 +311,21 @@ func limitSize(c *command.Decide) preparedDecision {
 		size = command.SizeOf(c)
 	}
 	return preparedDecision{c, size}
+}
+
+// version chooses the code with which a deferred task is called again. Apply cannot do this, because it does not see arguments.
+func (d *decider) version(ctx context.Context, v *queue.View) (*command.Decide, error) {
+	c := &command.Decide{ID: v.ID, Resumes: v.Resumes, Version: v.Spec.Version}
+	encoded, _, err := d.cfg.Payloads.Payload(v.ID)
+	if _, permanent := errors.AsType[*queue.PermanentError](err); err != nil && !permanent {
+		return nil, err
+	}
+	payload, damaged := queue.DecodePayload(encoded)
+	if err != nil || damaged != nil {
+		return c, nil //nolint:nilerr // the attempt reports it
+	}
+	c.Version, err = d.cfg.Submitter.VersionAfterDefer(ctx, &v.Spec, &payload)
+	return c, err
 }
 
 // replaced ends a task with the result of the run that replaces it. Apply cannot do

@@ -380,3 +380,6 @@ func TestDriverGoesEasyOnFailure(t *testing.T) {
 		})
 	}
 }
+
+func (*dial) ChildrenTakeNewCode(queue.ID) bool { return false }
+func (*dial) HasStage(queue.ID) bool            { return false }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
-	"github.com/windrow-dev/windrow/queue"
 )
 
 // addFailureCallback adds the run of the callback that the task's module declares for an attempt
@@ -40,7 +39,7 @@ func (t *term) addFailureCallback(ctx context.Context, r *command.TaskResult) er
 	if err != nil {
 		return fmt.Errorf("read the labels of the failed task: %w", err)
 	}
-	run, refused, err := t.cfg.Submitter.Child(ctx, &task, nil, labels, &queue.ChildRun{ID: submit.NewRunID(), Canvas: call})
+	run, refused, err := t.cfg.Submitter.Callback(ctx, &submit.Parent{Task: &task, Labels: labels}, call)
 	if err != nil {
 		return err
 	}
@@ -48,6 +47,6 @@ func (t *term) addFailureCallback(ctx context.Context, r *command.TaskResult) er
 		t.log.Warn("cannot start the callback of a failed attempt", "task_id", r.ID.String(), "callback", name, "error", refused)
 		return nil
 	}
-	r.Runs = []command.NewRun{run}
+	r.Runs = append(r.Runs, run)
 	return nil
 }

@@ -277,10 +277,11 @@ func (functions) Submit(a *host.Attempt, done func(host.Result)) {
 	go done(r)
 }
 
-func (functions) TakeBack(time.Duration) {}
-func (functions) Drop(queue.ID)          {}
-func (functions) Kill(queue.ID, string)  {}
-func (functions) SetConcurrency(int)     {}
+func (functions) TakeBack(time.Duration)  {}
+func (f functions) Interrupt(id queue.ID) { f.Kill(id, queue.ErrRevoked) }
+func (functions) Drop(queue.ID)           {}
+func (functions) Kill(queue.ID, string)   {}
+func (functions) SetConcurrency(int)      {}
 
 // memoryBlobs stores large values in memory.
 type memoryBlobs struct {

@@ -35,6 +35,10 @@ type Machine interface {
 	LacksQuota(node queue.ID, tasks, bytes int64) bool
 	// RunVersions returns the versions for the tasks and runs that a task starts.
 	RunVersions(task queue.ID) command.Versions
+	// ChildrenTakeNewCode reports whether the children that a task starts now may use newer versions than those.
+	ChildrenTakeNewCode(task queue.ID) bool
+	// HasStage reports whether a batch with this id exists.
+	HasStage(id queue.ID) bool
 	// UnsizedBlobs lists the blobs whose size the state machine does not know.
 	UnsizedBlobs() []command.BlobSize
 	// Variable returns the value of a variable as JSON, which must not be changed.

@@ -98,7 +98,7 @@ func split(results []command.TaskResult) (first, rest []command.TaskResult) {
 		for k := range r.Runs {
 			count += runLength(&r.Runs[k])
 		}
-		count += len(r.Outcome.State)
+		count += len(r.Outcome.State) + len(r.Workflows)
 		own := r.Size()
 		size += own
 		if i > 0 && (count > command.MaxSubmit || size > command.MaxCommand) {

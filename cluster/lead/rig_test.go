@@ -481,3 +481,6 @@ type olderMachine struct {
 }
 
 func (m olderMachine) Version() uint32 { return m.Machine.Version() - m.behind.Load() }
+
+// Interrupt has no grace period here.
+func (s *sandboxes) Interrupt(id queue.ID) { s.Kill(id, queue.ErrRevoked) }

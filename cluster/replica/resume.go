@@ -60,6 +60,9 @@ func (r reader) continuation(id queue.ID) (c continuation, err error) {
 	switch {
 	case c.Cancelled:
 		c.members = []byte(`"cancelled":true,`)
+	case c.Refusal != nil:
+		value, err = json.Marshal(c.Refusal)
+		c.members = fmt.Appendf(nil, `"refused":%s,`, value)
 	case c.SignalKey != nil:
 		value, err = r.store.Get(c.SignalKey)
 		c.members = fmt.Appendf(nil, `"signal":{"name":%q,"value":%s},`, c.Signal, or(value, "null"))

@@ -19,7 +19,7 @@ type attempts struct {
 	queues    *queues
 	admission *admission
 	tasks     *tasks
-	runs      *runs
+	children  *children
 	sessions  *sessions
 }
 
@@ -54,15 +54,16 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	end := as.describeEnd(t, r)
 	verdict := end.Verdict()
 	as.sessions.unassign(t)
-	if verdict.Action == queue.ActionRequeue {
+	if verdict == queue.ActionRequeue {
 		as.sessions.requeueStopped(t, o, worker)
 		return
 	}
-	if verdict.Action == queue.ActionRedeliver {
-		if t.spec.AckEarly || t.losses()+1 >= t.spec.MaxDeliveries { // no other attempt will take its number
+	if verdict == queue.ActionRedeliver {
+		undeliverable := t.losses()+1 >= t.spec.MaxDeliveries && !t.stopped()
+		if t.spec.AckEarly || end.Revoked || undeliverable { // no other attempt will take its number
 			as.saveAttempt(t.id, t.ended()+1, worker, o)
 			as.attachBlobs(t, r.Blobs)
-			as.startFailureCallback(t, r.Runs)
+			as.children.start(t, r)
 		}
 		o.Error.Type = queue.ErrWorkerLost
 		as.sessions.releaseLostAssignment(t, worker, true, o)
@@ -72,39 +73,37 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	t.delivery++
 	as.queues.recordSpeed(t.spec, o)
 	as.countAttempt(t.spec, t.ready, o)
-	as.applyRevocation(t, o, verdict.Revocation)
+	if t.stopped() { // the attempt ended before the worker could stop it
+		t.flags &^= flagTerminate
+	}
+	as.tasks.noteInterruption(t, o)
 	if !o.OK || o.LogLen > 0 || len(o.Progress) > 0 {
 		as.saveAttempt(t.id, t.ended()+1, worker, o)
 	}
 	as.attachBlobs(t, r.Blobs)
 
-	switch {
-	case verdict.Action == queue.ActionPostpone:
-	case !o.OK:
-		as.startFailureCallback(t, r.Runs)
-	case verdict.DropRequests:
-		*o = failedRequest(o, as.runTable.whyRevoked(t.ref()))
-	default:
-		// Only trying shows whether the requests fit, so a rejection revises the verdict.
-		end.Rejection = as.grantRequests(t, r)
-		if end.Rejection != nil {
-			*o = failedRequest(o, end.Rejection)
-			verdict = end.Verdict()
-		}
+	// Only trying shows whether the requests fit, so a rejection revises the verdict.
+	refusal := as.grantRequests(t, r, &end)
+	if end.Rejection != nil {
+		*o = failedRequest(o, end.Rejection)
+		verdict = end.Verdict()
+	}
+	if verdict == queue.ActionRevoke && o.Defer != nil {
+		as.tasks.cancelOwnRuns(t.ref(), o.Defer.Wait)
 	}
 	as.tasks.updateReplayLogs(t, o)
 
-	switch verdict.Action {
+	switch verdict {
 	case queue.ActionSucceed:
 		as.tasks.end(t, queue.Success, o, worker)
 	case queue.ActionDefer:
-		as.tasks.deferTask(t, o, worker)
+		as.tasks.deferTask(t, o, worker, refusal)
 	case queue.ActionDecide:
 		as.tasks.requestResultDecision(t, o, worker)
 	case queue.ActionRetry, queue.ActionPostpone, queue.ActionRollBack:
-		as.tasks.scheduleRetry(t, verdict.Action, o, worker)
+		as.tasks.scheduleRetry(t, verdict, o, worker)
 	case queue.ActionRevoke:
-		as.endRevoked(t, o, worker)
+		as.tasks.endCancelled(t, o, worker)
 	case queue.ActionSkip:
 		as.tasks.end(t, queue.Skipped, o, worker)
 	default:
@@ -128,7 +127,7 @@ func notRetried(e *queue.Error, id queue.ID) *queue.Error {
 
 // describeEnd collects the facts on which the verdict depends.
 func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd {
-	o, wait := &r.Outcome, t.extra.lastWait()
+	o := &r.Outcome
 	end := queue.AttemptEnd{
 		Retry:           t.spec.Retry,
 		Retries:         t.retries,
@@ -137,9 +136,8 @@ func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd
 		Revoked:         t.flags&flagRevoked != 0,
 		Terminated:      t.flags&flagTerminate != 0,
 		Stopped:         as.sessions.mustStop(t.spec),
-		Resumed:         wait != nil,
-		CleaningUp:      t.extra.cleansUp(),
-		SawCancellation: wait != nil && (wait.cancelled || wait.shielded),
+		Cancelled:       t.extra.cancelling() != nil,
+		SawCancellation: t.extra.lastWait().cleansUp() || o.Interruption == queue.ErrRevoked,
 	}
 	if f := t.extra.continuationOrNil(); f != nil {
 		end.Outages = f.outages
@@ -148,111 +146,75 @@ func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd
 		end.Error = o.Error
 		return end
 	}
-	end.StartsChildren = len(r.Runs) > 0
+	end.StartsChildren = len(r.Runs)+len(r.Workflows) > 0 || r.StagedParts > 0
 	end.Defers = o.Defer != nil
 	end.Waits = o.Waits()
 	end.NeedsDecision = as.runTable.needsResultDecision(t.ref())
 	return end
 }
 
-// applyRevocation records the effect of a revoke in the task and in the outcome of its attempt.
-func (as *attempts) applyRevocation(t *task, o *queue.Outcome, r queue.Revocation) {
-	if t.stopped() { // the attempt ended before the worker could stop it
-		t.flags &^= flagTerminate
-	}
-	switch r { //nolint:exhaustive // the others leave nothing to record
-	case queue.RevokeForbidsMore:
-		t.flags |= flagRevoked
-	case queue.RevokeStartsCleanup:
-		t.flags &^= flagRevoked
-		t.ensureContinuation().revoked = true
-	case queue.RevokePropagated:
-		o.Error = as.runTable.whyRevoked(t.ref())
-		o.Record = nil
-	}
-}
-
-// endRevoked ends a task as revoked. It keeps an error of the task's own code. Otherwise it adds the
-// reason for the revoke, which the worker does not know.
-func (as *attempts) endRevoked(t *task, o *queue.Outcome, worker string) {
-	why := as.runTable.whyRevoked(t.ref())
+// grantRequests starts the children of an attempt, unless it is discarded. If it has succeeded, its
+// changes of the key-value state and of the shared files take effect together, or end.Rejection
+// says why not. The result is the error of a child or a signal, which the function's wait must raise.
+func (as *attempts) grantRequests(t *task, r *command.TaskResult, end *queue.AttemptEnd) *queue.Error {
+	o := &r.Outcome
+	var changes attemptChanges
 	if o.OK {
-		o.Fail(why)
-	} else if o.Error.Type == queue.ErrRevoked {
-		o.Error.Reason, o.Error.Message = why.Reason, why.Message
+		changes, end.Rejection = as.planChanges(t, o)
 	}
-	as.tasks.end(t, queue.Revoked, o, worker)
+	if next := end.Verdict(); next == queue.ActionPostpone || next == queue.ActionRollBack { // the next attempt requests them again
+		return nil
+	}
+	refusal := as.children.start(t, r)
+	if !o.OK || end.Rejection != nil {
+		return nil
+	}
+	if refusal != nil && !o.Waits() {
+		end.Rejection = refusal
+		return nil
+	}
+	as.writeState(changes.state)
+	if changes.sharing != nil {
+		as.addSharedFiles(changes.sharing, o.Layer)
+	}
+	if refusal == nil && o.Waits() {
+		return as.children.control(t.ref(), o.Defer)
+	}
+	return refusal
 }
 
-// grantRequests starts the child runs that a successful attempt has requested, and changes the
-// key-value state and the shared files. It grants all requests or none, and returns the reason for
-// a rejection. Starting the children cannot be undone, so it is the last step that can fail.
-func (as *attempts) grantRequests(t *task, r *command.TaskResult) *queue.Error {
-	o := &r.Outcome
-	if e := as.checkRequestLimits(t, r); e != nil {
-		return e
-	}
-	var sharing *run
-	if o.Layer != "" {
-		sharing = as.sessions.runWithSharedFiles(t.ref())
-	}
-	if e := sharing.admitFiles(&as.blobs); e != nil {
-		return e
-	}
-	var state keyvalue.Transaction
-	if len(o.State) > 0 {
-		var refused *command.Result
-		state, refused = as.keyValues.Plan(t.spec.Namespace, t.spec.name, o.State)
-		if refused != nil {
-			return stateError(refused)
-		}
-	}
-	if len(r.Runs) > 0 {
-		if refused := as.runs.beginChildren(t, r.Runs); refused != nil {
-			return queue.NewError(string(refused.Code), "child_run_refused", refused.Reason)
-		}
-	}
-
-	for i := range r.Runs {
-		if child := as.runTable.byID[r.Runs[i].ID]; child != nil && o.Waits() {
-			child.holder, child.ofFunction = t.id, true
-		}
-	}
-	as.writeState(state)
-	if sharing != nil {
-		as.addSharedFiles(sharing, o.Layer)
-	}
-	return nil
+// attemptChanges holds what a successful attempt changes beside its own task.
+type attemptChanges struct {
+	state   keyvalue.Transaction
+	sharing *run // whose shared files it has changed
 }
 
-// checkRequestLimits checks the size of a deferral, the depth of child runs and the size of a replay log.
-func (as *attempts) checkRequestLimits(t *task, r *command.TaskResult) *queue.Error {
-	o := &r.Outcome
+// planChanges checks the deferral, the record and the changes of a successful attempt.
+func (as *attempts) planChanges(t *task, o *queue.Outcome) (changes attemptChanges, rejection *queue.Error) {
 	if o.Defer != nil {
 		if e := as.taskTable.tooMany(o.Defer); e != nil {
-			return e
-		}
-	}
-	if len(r.Runs) > 0 {
-		if e := as.runTable.tooDeep(t.ref()); e != nil {
-			return e
+			return changes, e
 		}
 	}
 	if o.Waits() {
 		if refused := as.admission.admitReplayLog(t.spec.Namespace, &t.ensureContinuation().record, o.Record); refused != nil {
-			return queue.NewError(string(refused.Code), "record_refused", refused.Reason)
+			return changes, queue.NewError(string(refused.Code), "record_refused", refused.Reason)
 		}
 	}
-	return nil
-}
-
-// startFailureCallback starts the run that the leader adds to a failed attempt. If it is
-// refused, the result of the attempt still counts.
-func (as *attempts) startFailureCallback(t *task, runs []command.NewRun) {
-	if len(runs) == 0 || t.flags&flagRevoked != 0 || as.runTable.tooDeep(t.ref()) != nil {
-		return
+	if o.Layer != "" {
+		changes.sharing = as.sessions.runWithSharedFiles(t.ref())
 	}
-	as.runs.beginChildren(t, runs)
+	if e := changes.sharing.admitFiles(&as.blobs); e != nil {
+		return changes, e
+	}
+	if len(o.State) > 0 {
+		state, refused := as.keyValues.Plan(t.spec.Namespace, t.spec.name, o.State)
+		if refused != nil {
+			return changes, stateError(refused)
+		}
+		changes.state = state
+	}
+	return changes, nil
 }
 
 // failedRequest returns the outcome of an attempt whose request (child runs, a deferral or

@@ -173,6 +173,7 @@ func (cp *checkpointer) liveRecord(t *task) []byte {
 		live.Deferral = x.deferral.record()
 		live.Decision = x.decision.record()
 		live.Continuation = x.continuation.toRecord()
+		live.Cancellation = x.cancellation.record()
 		if x.stage != nil {
 			live.Stage = x.stage.id
 		}

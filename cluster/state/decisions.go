@@ -151,6 +151,7 @@ func (ds *decisions) suspendNode(t *task, h *command.Suspend) *command.Result {
 			Subject: queue.ClipText(h.Subject, workflow.MaxSubject)})
 	}
 	ds.countBlocked(t)
+	ds.tasks.tieWaitingRun(t.ref())
 	switch {
 	case h.Open && ds.takeSignal(t):
 	case len(h.Wait) > 0 && len(d.wait) == 0: // they ended after the leader had looked
@@ -330,6 +331,12 @@ func (ds *decisions) decide(c *command.Decide) command.Result {
 		return *command.Refuse(command.CodeEnded, "no_decision_expected", c.ID)
 	}
 	ds.entry.Spend()
+	if c.Version != 0 && !t.extra.deferral.replace {
+		delete(ds.taskTable.deciding, t.id)
+		t.spec = ds.tasks.withVersion(t.spec, c.Version)
+		ds.tasks.resume(t)
+		return command.Result{}
+	}
 	ds.attachBlobs(t, c.Blobs)
 	state := queue.Success
 	if !c.Outcome.OK {

@@ -81,8 +81,7 @@ func TestDeferredTaskHoldsNoSlot(t *testing.T) {
 	}
 }
 
-// All children start when the attempt's result is accepted, or none.
-func TestChildrenAreAcceptedAllOrNone(t *testing.T) {
+func TestChildren_refusedOneFailsOnlyItsParent(t *testing.T) {
 	for name, second := range map[string]command.NewRun{"no module": childRun(2, 1, "none"), "taken": childRun(9, 1, "mod"), "twice": childRun(1, 1, "mod")} {
 		r := newRig(t)
 		s := r.worker("w", 2)
@@ -91,11 +90,8 @@ func TestChildrenAreAcceptedAllOrNone(t *testing.T) {
 		before := len(r.m.Runs())
 		r.defers(s, a, queue.Deferral{}, childRun(1, 1, "mod"), second)
 		v := r.state(1)
-		if v.State != queue.Failure || !strings.HasPrefix(v.Error.Message, "cannot start a child run: ") || len(r.m.Runs()) != before {
+		if v.State != queue.Failure || !strings.HasPrefix(v.Error.Message, "cannot start a child run: ") || len(r.m.Runs()) != before+1 {
 			t.Errorf("%s: %+v, %d runs", name, v, len(r.m.Runs()))
-		}
-		if _, ok := r.sink[string(keys.Graph(childID(1), 0))]; ok {
-			t.Errorf("%s: the first child's graph is stored", name)
 		}
 	}
 }
@@ -180,17 +176,16 @@ func TestRevokeOfADeferredTask(t *testing.T) {
 	}
 }
 
-// An attempt whose task was revoked can neither defer the task nor start runs.
-func TestRevokedAttemptAsksInVain(t *testing.T) {
-	for name, wait := range map[string]*queue.Deferral{"waits": {After: 1e9}, "spawns": nil} {
+func TestChildren_startDespiteARevoke(t *testing.T) {
+	for want, wait := range map[queue.State]*queue.Deferral{queue.Revoked: {After: 1e9}, queue.Success: nil} {
 		r := newRig(t)
 		s := r.worker("w", 1)
 		a := r.submit(1, nil).Effects.Assigned[0]
 		r.do(&command.Revoke{Namespace: "default", ID: id(1)})
 		r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: a.ID, Fence: a.Fence, Runs: []command.NewRun{childRun(1, 1, "mod")},
 			Outcome: queue.Outcome{OK: true, Started: 1, Defer: wait}}}})
-		if v := r.state(1); v.State != queue.Revoked || v.Error == nil || len(r.m.Runs()) != 0 {
-			t.Errorf("%s: %+v, %d runs", name, v, len(r.m.Runs()))
+		if v := r.state(1); v.State != want || len(r.m.Runs()) != 1 {
+			t.Errorf("%s: %+v, %d runs", want, v, len(r.m.Runs()))
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (rt *runTable) adopt(t *task, r *run) {
 	r.parent, r.depth = t.id, rt.depthBelow(t.ref())
 	rt.dirty.run(r)
 	if parent := rt.runOf(t.ref()); parent != nil {
-		r.paused, r.ofFunction = r.paused || parent.paused && !t.extra.cleansUp(), parent.ofFunction
+		r.paused, r.ofFunction = r.paused || parent.paused && t.extra.cancelling() == nil, parent.ofFunction
 		if r.kind == command.KindItems { // in case it ends after its parent
 			r.ttl = max(r.ttl, parent.ttl)
 		}

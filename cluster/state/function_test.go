@@ -39,6 +39,18 @@ func (g *generator) waitCommand() command.Command {
 	} else if d := r.Outcome.Defer; g.flip("more") {
 		d.Any, d.Cancelled, d.Signals = g.flip("any"), g.flip("cancelled"), []string{"a"}
 		d.Wait = append(d.Wait, g.runs[max(0, len(g.runs)-2):]...)
+		if len(d.Wait) > 0 && g.flip("controls") {
+			d.CancelRun, d.Send = d.Wait[0], &queue.Signal{To: d.Wait[len(d.Wait)-1], Name: "a", Value: []byte("1")}
+		}
+	}
+	r.Outcome.Interruption = g.pick("interruption", "", "", "", "", queue.ErrRevoked, queue.ErrTimeout)
+	switch g.pick("more children", "no", "no", "staged", "staged", "refused", "workflow") {
+	case "staged":
+		r.StagedParts = g.stagedChildren[a.ID]
+	case "refused":
+		r.ChildError = &queue.Error{Type: "invalid_canvas"}
+	case "workflow":
+		r.Workflows = []command.StartRun{{Namespace: a.Spec.Namespace, Workflow: g.pick("workflow", "x", "y"), ID: g.runID()}}
 	}
 	return &command.Complete{Results: []command.TaskResult{r}}
 }
@@ -50,7 +62,17 @@ func (g *generator) functionCommand() command.Command {
 		return g.nothing()
 	}
 	a := rapid.SampledFrom(all).Draw(g.t, "function")
-	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "revoke", "start") {
+	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "revoke", "revoke", "start", "stage", "version") {
+	case "stage":
+		if len(g.held) > 0 {
+			a = g.held[0]
+		}
+		part := g.stagedChildren[a.ID]
+		g.stagedChildren = map[queue.ID]uint32{a.ID: part + 1}
+		runs := []command.NewRun{g.newRun(a.Spec.Namespace), g.newRun(a.Spec.Namespace)}
+		return &command.Stage{Namespace: a.Spec.Namespace, Stage: a.ID, Part: part, Runs: runs, Children: true}
+	case "version":
+		return &command.Decide{ID: a.ID, Resumes: a.Attempt - a.Retries, Version: rapid.Uint32Range(1, 3).Draw(g.t, "version")}
 	case "signal":
 		a.ID = a.ID.Plus(rapid.Uint32Range(0, 1).Draw(g.t, "next task"))
 		return &command.SignalTask{Namespace: namespace, ID: a.ID, Name: g.pick("signal", "a", "b"), Value: []byte("1")}
@@ -75,11 +97,16 @@ func (w *goldenWriter) function() {
 	}
 	w.do(&command.SaveRecord{ID: id, Fence: a.Effects.Assigned[0].Fence, Record: record}, &command.Submit{Namespace: storySpace, Holder: id})
 	wait := queue.Outcome{OK: true, Defer: &queue.Deferral{Any: true, Cancelled: true, Restartable: true, Signals: []string{"go"}}}
+	wait.Defer.CancelRun, wait.Defer.Send = w.id(), &queue.Signal{To: id, Name: "unread", Value: []byte("1")}
 	end(wait)
 	a = w.do(&command.SignalTask{Namespace: storySpace, ID: id, Name: "go", Value: []byte("1"), Idem: w.idem("signal")})
 	end(wait)
 	a = w.do(&command.SignalTask{Namespace: storySpace, ID: id, Name: "go", Value: []byte("2")})
 	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap, Restart: true}})
+	late := command.TaskResult{ID: id, StagedParts: 1, Workflows: []command.StartRun{{}}, ChildError: &queue.Error{Type: "invalid_canvas"}}
+	late.Outcome = queue.Outcome{OK: true, Interruption: queue.ErrRevoked, ChildrenBlob: "sha256:0d"}
+	w.attempt(&command.Complete{Results: []command.TaskResult{late}}, &command.Decide{ID: id, Version: 1},
+		&command.Stage{Namespace: storySpace, Stage: id, Children: true})
 	stage := w.id()
 	w.do(&command.Stage{Namespace: storySpace, Stage: stage}, &command.SubmitStaged{Namespace: storySpace, Stage: stage, Parts: 1, Holder: id})
 	w.attempt(&command.SaveRecord{ID: id}, &command.SignalTask{ID: id}, &command.EndSession{Session: s})
@@ -256,7 +283,11 @@ func TestFunction_keepsItsAnswerAndTheResultsOfItsChildren(t *testing.T) {
 func TestFunction_cleansUpAfterARevoke(t *testing.T) {
 	running := func(r *functionRig) { r.signal("a", "1"); r.waits(forSignals, 1) }
 	for name, revoke := range map[string]func(*functionRig){
-		"deferred":       func(r *functionRig) { r.waits(forSignals, 1); r.revoke() },
+		"deferred": func(r *functionRig) { r.waits(forSignals, 1); r.revoke() },
+		"purged": func(r *functionRig) {
+			r.waits(forSignals, 1)
+			r.do(&command.Purge{Namespace: "default", Queue: "default"})
+		},
 		"before waiting": func(r *functionRig) { r.revoke(); r.waits(forSignals, 1) },
 		"running": func(r *functionRig) {
 			running(r)
@@ -292,13 +323,14 @@ func TestFunction_cleansUpAfterARevoke(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				r := newFunctionRig(t)
 				revoke(r)
-				r.want("cancelled")
 				if child := r.m.taskTable.byID[childID(1).Plus(1)]; child != nil {
-					if child.flags&flagTerminate == 0 {
+					if !child.extra.cancelling().interruptsNow() {
 						t.Fatal("the child goes on")
 					}
+					r.want("deferred")
 					r.finish(child.id, done("1"))
 				}
+				r.want("cancelled")
 				r.waits(queue.Deferral{Cancelled: true}, 2)
 				r.revoke()
 				r.want("deferred")
@@ -309,24 +341,6 @@ func TestFunction_cleansUpAfterARevoke(t *testing.T) {
 				r.wantNothingLeft()
 			})
 		}
-	}
-}
-
-func TestFunction_staysRevokedIfItsFirstWaitIsRefused(t *testing.T) {
-	r := newFunctionRig(t)
-	r.revoke()
-	r.waits(forSignals, 1, 1)
-	r.want("revoked")
-}
-
-func TestFunction_endsAtOnce(t *testing.T) {
-	for _, c := range []command.Command{&command.Revoke{Namespace: "default", ID: id(1), Terminate: true},
-		&command.Purge{Namespace: "default", Queue: "default"}} {
-		r := newFunctionRig(t)
-		r.waits(forSignals)
-		r.do(c)
-		r.want("revoked")
-		r.wantNothingLeft()
 	}
 }
 

@@ -45,6 +45,9 @@ func (in *intake) stage(c *command.Stage) command.Result {
 		in.taskTable.stages[g.id] = g
 		in.timers.stage(g)
 	}
+	if c.Children {
+		return in.stageChildren(g, c)
+	}
 	if c.Part < g.parts {
 		return command.Result{}
 	}
@@ -64,13 +67,57 @@ func (in *intake) stage(c *command.Stage) command.Result {
 		in.drop(g)
 		return *refused
 	}
+	in.countPart(g)
+	return command.Result{}
+}
+
+// stageChildren stores a part with the children of an attempt. The result has the code of the first refused run.
+func (in *intake) stageChildren(g *stage, c *command.Stage) (result command.Result) {
+	if !g.hasOnlyRuns(c.Part) {
+		in.drop(g)
+		return *command.Refuse(command.CodeStage, "batch_part_unexpected", c.Part, g.parts)
+	}
+	for i := range c.Runs {
+		refused := in.admission.admitClientIDs(c.Namespace, nil, c.Runs[i:i+1])
+		if refused == nil {
+			refused = in.stageRun(g, &c.Runs[i])
+		}
+		if refused == nil {
+			continue
+		}
+		if at, found := slices.BinarySearchFunc(g.runs, c.Runs[i].ID, compareRunID); found {
+			in.runs.dropRun(g.runs[at])
+			g.runs = slices.Delete(g.runs, at, at+1)
+		}
+		if result.Code == command.OK {
+			result = *refused
+		}
+		result.Refused = append(result.Refused, uint32(i))
+	}
+	in.countPart(g)
+	return result
+}
+
+// hasOnlyRuns reports whether a stage is open, and has this many parts with nothing but canvas runs.
+func (g *stage) hasOnlyRuns(parts uint32) bool {
+	open := !g.accepted && !g.dropped && g.parts == parts
+	return open && len(g.tasks) == 0 && !slices.ContainsFunc(g.runs, func(r *run) bool { return r.plan.shared })
+}
+
+// countPart notes that a part is stored. The time limit applies to each part, so that a large batch can be completed.
+func (in *intake) countPart(g *stage) {
 	g.parts++
-	// the time limit applies to each part, so that a large batch can be completed
 	in.timers.unstage(g)
 	g.expires = in.entry.After(command.StageTTL)
 	in.timers.stage(g)
 	in.stageChanged(g)
-	return command.Result{}
+}
+
+// accept starts the job that makes the tasks of a complete stage ready, and begins its runs.
+func (in *intake) accept(g *stage) {
+	g.accepted, g.order = true, in.nextJob()
+	in.stageChanged(g)
+	in.work.add(g)
 }
 
 // stageCalls creates the tasks of a part.
@@ -132,9 +179,7 @@ func (in *intake) submitStaged(c *command.SubmitStaged) command.Result {
 		in.runs.beginRun(g.runs[0])
 		in.taskTable.forgetStage(g)
 	} else {
-		g.accepted, g.order = true, in.nextJob()
-		in.stageChanged(g)
-		in.work.add(g)
+		in.accept(g)
 	}
 	in.idem.Remember(c.Namespace, c.Idem, ids)
 	return command.Result{}

@@ -99,12 +99,13 @@ type Assigned struct {
 }
 
 // Kill asks a worker to drop an attempt that has not started. If Terminate is
-// set, the worker also stops a running one.
+// set, the worker also kills a running one. With Interrupt, that can clean up first.
 type Kill struct {
 	Session   queue.Fence
 	Fence     queue.Fence
 	ID        queue.ID
 	Terminate bool
+	Interrupt bool
 }
 
 // WorkerLimit tells a worker how many attempts it may run concurrently. 0 means

@@ -18,10 +18,17 @@ type timers struct {
 	rates  rateTimers
 	stages []*stage        // ordered by expiry
 	runs   heap.Heap[*run] // runs of workflows
+
+	cancellations heap.Heap[*cancellation]
 }
 
 func newTimers() timers {
-	return timers{runs: newRunTimers(), rates: newRateTimers(), tasks: heap.New(dueBefore, func(t *task) *int32 { return &t.timerPos })}
+	return timers{
+		tasks:         heap.New(dueBefore, func(t *task) *int32 { return &t.timerPos }),
+		rates:         newRateTimers(),
+		runs:          newRunTimers(),
+		cancellations: newCancelTimers(),
+	}
 }
 
 func dueBefore(a, b *task) bool {
@@ -39,6 +46,9 @@ func (x *timers) next() (int64, bool) {
 	}
 	if x.runs.Len() > 0 {
 		best, ok = min(best, x.runs.Top().workflow.timer), true
+	}
+	if x.cancellations.Len() > 0 {
+		best, ok = min(best, x.cancellations.Top().due), true
 	}
 	if x.rates.heap.Len() > 0 {
 		best, ok = min(best, x.rates.heap.Top().due), true

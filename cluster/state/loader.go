@@ -344,6 +344,11 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 		t.ensureExtra().continuation = live.Continuation.restore()
 		t.extra.continuation.count(ld.ledger, r.Spec.Namespace)
 	}
+	if stored := live.Cancellation; stored != nil {
+		c := t.ensureCancellation()
+		c.mode, c.timeout = stored.Mode, stored.Timeout
+		ld.setCancelPhase(c, stored.Phase, stored.Due)
+	}
 	if !live.Session.IsZero() {
 		t.assignment = &assignment{fence: r.Fence}
 		held[live.Session] = append(held[live.Session], t)

@@ -25,6 +25,9 @@ func (ld *loader) loadRun(v []byte, scan Scan) (*run, error) {
 	for _, s := range r.early {
 		ld.quotas.Add(r.namespace, quota.Amounts{Bytes: s.size})
 	}
+	if r.tied {
+		ld.runTable.indexTied(r.id, r.starter())
+	}
 	if !r.root.IsZero() {
 		ld.runTable.joinFamily(r)
 	}
@@ -168,7 +171,7 @@ func (ld *loader) loadWorkflowRun(r *run, record *workflowRunRecord) error {
 		doc: ld.versionOf(r.namespace, record.Name, record.Version), pos: -1, cancelPos: -1,
 		ticket: record.Ticket, logical: record.LogicalDate, began: record.Began, fault: record.Fault,
 		again: record.Reopens, passed: record.Passed, clears: restoreClears(record.Clears),
-		code: make(runCode, len(record.Code)),
+		code: make(runCode, len(record.Code)), keepsCode: record.KeepsCode,
 	}
 	if record.Cancelling {
 		w.cancelPos = 0 // the real place is set by loadRunQueues

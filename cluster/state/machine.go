@@ -344,6 +344,7 @@ func defaultLimits() limits {
 
 // runTimers handles all due timers within the budget.
 func (m *Machine) runTimers(skip *Isolation) {
+	m.tasks.fireCancelTimers(skip)
 	for m.entry.Budget > 0 && m.timers.tasks.Len() > 0 && m.timers.tasks.Top().due <= m.entry.Now {
 		t := m.timers.tasks.Top()
 		m.entry.Spend()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -40,7 +41,10 @@ func memoryOf(m *Machine) string {
 				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce, x.since)
 			}
 			if f := t.extra.continuationOrNil(); f != nil {
-				fmt.Fprintf(&b, "    function %v %v %v %+v %d %v\n", f.record.digests(), f.failed.digests(), f.inbox, f.wait, f.skipped, f.revoked)
+				fmt.Fprintf(&b, "    function %v %v %v %x\n", f.record.digests(), f.failed.digests(), f.inbox, codec.Encode(f.toRecord()))
+			}
+			if x := t.extra; x != nil && x.cancellation != nil {
+				fmt.Fprintf(&b, "    cancellation %x timer %v\n", codec.Encode(x.cancellation.record()), x.cancellation.pos >= 0)
 			}
 			for _, h := range m.runTable.heldBy[t.id] {
 				fmt.Fprintf(&b, "    holds %+v\n", h)
@@ -66,6 +70,7 @@ func memoryOf(m *Machine) string {
 	for _, v := range slices.Concat(m.taskTable.approvalsOf("default"), m.taskTable.approvalsOf("other")) {
 		fmt.Fprintf(&b, "approval %+v\n", v)
 	}
+	fmt.Fprintf(&b, "tied %v, %d cancel timers\n", m.runTable.tied, m.timers.cancellations.Len())
 	debouncesOf(m, &b)
 	spacesOf(m, &b)
 	runsOf(m, &b)

@@ -39,6 +39,7 @@ type parts struct {
 	intake       intake
 	decisions    decisions
 	sessions     sessions
+	children     children
 	attempts     attempts
 	schedules    schedules
 	documents    documents
@@ -93,9 +94,13 @@ func (p *parts) init(e entry.Entry, max limits) {
 		queues: &p.queues, tasks: &p.tasks,
 		byID: map[queue.Fence]*session{}, byWorker: map[string]*session{},
 	}
+	p.children = children{
+		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable,
+		admission: &p.admission, runs: &p.runs, workflows: &p.workflows, intake: &p.intake,
+	}
 	p.attempts = attempts{
 		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, keyValues: &p.keyValues,
-		queues: &p.queues, admission: &p.admission, tasks: &p.tasks, runs: &p.runs, sessions: &p.sessions,
+		queues: &p.queues, admission: &p.admission, tasks: &p.tasks, children: &p.children, sessions: &p.sessions,
 	}
 	p.schedules = schedules{
 		ledger: lg, runTable: &p.runTable, assets: &p.assets,

@@ -266,6 +266,14 @@ func (rd *runReader) UpcomingRevoked(id queue.ID) bool {
 	return ok
 }
 
+// ChildrenTakeNewCode reports whether a task is a durable function that has waited, and may give new code to its children.
+func (rd *runReader) ChildrenTakeNewCode(id queue.ID) bool {
+	rd.mu.RLock()
+	defer rd.mu.RUnlock()
+	t := rd.taskTable.byID[id]
+	return t != nil && t.extra.lastWait() != nil && mayTakeNewCode(rd.taskTable, rd.runTable, t.ref())
+}
+
 // RunVersions returns the versions for the tasks and runs that an unfinished task starts. They are
 // those of the task itself, of its run, and of the runs above it.
 func (rd *runReader) RunVersions(id queue.ID) (list command.Versions) {

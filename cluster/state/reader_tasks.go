@@ -36,6 +36,7 @@ func (rd *taskReader) Task(id queue.ID) (queue.View, bool) {
 	}
 	v := t.view()
 	v.WaitsFor = rd.waitsFor(t)
+	v.UnreadSignals = t.extra.continuationOrNil().unreadSignals()
 	if t.state == queue.Deferred && t.timerPos >= 0 {
 		v.WaitsUntil = t.due
 	}
@@ -45,6 +46,13 @@ func (rd *taskReader) Task(id queue.ID) (queue.View, bool) {
 // hidden reports whether a task belongs to a batch that is not accepted yet.
 func (t *task) hidden() bool {
 	return t.flags&flagStaged != 0 && !t.extra.stage.accepted
+}
+
+// HasStage reports whether a batch with this id is incomplete, or is being started or dropped.
+func (rd *taskReader) HasStage(id queue.ID) bool {
+	rd.mu.RLock()
+	defer rd.mu.RUnlock()
+	return rd.taskTable.stages[id] != nil
 }
 
 // Alive reports whether the machine has the task and it is not dead-lettered.
@@ -59,10 +67,14 @@ func (rd *taskReader) waitsFor(t *task) string {
 	switch {
 	case t.assignment != nil || t.flags&flagDead != 0:
 		return ""
+	case rd.taskTable.awaitingCleanup(t.id) != nil:
+		return "cancelled children"
 	case t.held():
 		return rd.heldFor(t.spec.Namespace, t.extra)
 	case t.state == queue.Deferred && t.extra.lastWait() != nil && len(t.extra.lastWait().signals) > 0:
 		return "signal " + strings.Join(t.extra.lastWait().signals, ", ")
+	case t.state == queue.Deferred && t.extra.deferral.decide && !t.extra.deferral.replace:
+		return queue.WaitsForVersion
 	case t.state == queue.Deferred && (len(t.extra.deferral.wait) > 0 || t.extra.deferral.decide):
 		return "runs"
 	case t.Where == match.Out:
@@ -196,8 +208,8 @@ func (rd *taskReader) Outstanding(id queue.Fence) ([]Assigned, []Kill) {
 	var kills []Kill
 	for t := s.head; t != nil; t = t.assignment.next {
 		out = append(out, rd.sessions.assigned(t))
-		if t.flags&(flagRevoked|flagTerminate) != 0 {
-			kills = append(kills, Kill{Session: id, Fence: t.assignment.fence, ID: t.id, Terminate: t.flags&flagTerminate != 0})
+		if c := t.extra.cancelling(); c != nil || t.flags&flagTerminate != 0 {
+			kills = append(kills, Kill{Session: id, Fence: t.assignment.fence, ID: t.id, Terminate: t.flags&flagTerminate != 0, Interrupt: c.interruptsNow()})
 		}
 	}
 	return out, kills
@@ -462,6 +474,7 @@ func (rd *taskReader) Continuation(id queue.ID) (c Continuation) {
 		c.Runs = w.runs
 		c.Open = w.open
 		c.Cancelled = w.cancelled
+		c.Refusal = w.refusal
 		if i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return s.number == w.signal }); i >= 0 {
 			c.Signal, c.SignalKey = f.inbox[i].name, keys.Signal(id, w.signal)
 		}

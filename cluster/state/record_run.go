@@ -23,7 +23,7 @@ type runRecord struct {
 	Parent, Root, Holder         queue.ID
 	Depth                        uint32
 	ParentFault                  string
-	OfFunction                   bool
+	OfFunction, Tied             bool
 	Revoking                     spanRecord
 	PassingNode, PassingIndex    uint32
 	EarlySignals                 []earlySignalRecord
@@ -47,7 +47,7 @@ func (r *run) record() []byte {
 	record := runRecord{
 		ID: r.id, Namespace: r.namespace, Kind: r.kind, Meta: r.meta,
 		TTL: r.ttl, Created: r.created, KeepUntil: r.keepUntil, Due: r.due,
-		Order: r.order, Paused: r.paused, RetainedBlobs: uint32(r.retainedBlobs),
+		Order: r.order, Paused: r.paused, RetainedBlobs: uint32(r.retainedBlobs), Tied: r.tied,
 		Parent: r.parent, Root: r.root, Holder: r.holder, Depth: r.depth, ParentFault: r.parentFault, OfFunction: r.ofFunction,
 		Revoking: spanRecord{r.revoking.at, r.revoking.end}, PassingNode: r.passing.node, PassingIndex: r.passing.index,
 	}
@@ -71,7 +71,7 @@ func (r *runRecord) restore() *run {
 	restored := &run{
 		id: r.ID, namespace: r.Namespace, kind: r.Kind, meta: slices.Clone(r.Meta),
 		ttl: r.TTL, created: r.Created, keepUntil: r.KeepUntil, due: r.Due,
-		order: r.Order, paused: r.Paused, retainedBlobs: int(r.RetainedBlobs),
+		order: r.Order, paused: r.Paused, retainedBlobs: int(r.RetainedBlobs), tied: r.Tied,
 		parent: r.Parent, root: r.Root, holder: r.Holder, depth: r.Depth, parentFault: r.ParentFault, ofFunction: r.OfFunction,
 		revoking: span{r.Revoking.At, r.Revoking.End}, passing: nodeTask{r.PassingNode, r.PassingIndex},
 	}
@@ -96,6 +96,7 @@ type workflowRunRecord struct {
 	Signals            []runSignalRecord
 	Pinned             []uint32 // the module version of each spec
 	Code               command.Versions
+	KeepsCode          bool
 }
 
 type runSignalRecord struct {
@@ -107,7 +108,7 @@ func (r *run) workflowRecord() *workflowRunRecord {
 	w := r.workflow
 	record := &workflowRunRecord{
 		Name: w.doc.Name, Version: w.doc.Version, Backfill: w.runQueue.backfill,
-		Ticket: w.ticket, LogicalDate: w.logical, Began: w.began, Fault: w.fault,
+		Ticket: w.ticket, LogicalDate: w.logical, Began: w.began, Fault: w.fault, KeepsCode: w.keepsCode,
 		Cancelling: w.cancelPos >= 0, Reopens: r.reopens(), Passed: w.passed, Clears: listClears(w.clears),
 	}
 	for _, s := range w.signals {

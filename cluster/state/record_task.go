@@ -38,6 +38,7 @@ type liveTaskRecord struct {
 	Deferral     *deferralRecord
 	Decision     *decisionRecord
 	Continuation *continuationRecord
+	Cancellation *cancellationRecord
 }
 
 // encode leaves out values that have no meaning without their key. A restart does not
@@ -147,7 +148,6 @@ type continuationRecord struct {
 	Wait                         *waitRecord
 	Inbox                        []signalRecord
 	Skipped                      uint32
-	Revoked                      bool
 	Series, Commits, MostCommits uint32
 	Outages                      uint32
 }
@@ -160,13 +160,14 @@ type waitRecord struct {
 	Signal           uint64
 	Cancelled, Fixed bool
 	Restartable      bool
+	Refusal          *queue.Error
 }
 
 func (c *continuation) toRecord() *continuationRecord {
 	if c == nil {
 		return nil
 	}
-	r := &continuationRecord{Log: c.record.record(), FailedLog: c.failed.record(), Skipped: c.skipped, Revoked: c.revoked}
+	r := &continuationRecord{Log: c.record.record(), FailedLog: c.failed.record(), Skipped: c.skipped}
 	r.Series, r.Commits, r.MostCommits = c.commits.series, c.commits.current, c.commits.highest
 	r.Outages = c.outages
 	for _, s := range c.inbox {
@@ -175,14 +176,14 @@ func (c *continuation) toRecord() *continuationRecord {
 	if w := c.wait; w != nil {
 		r.Wait = &waitRecord{
 			Runs: w.runs, Signals: w.signals, Any: w.any, Shielded: w.shielded, Restartable: w.restartable,
-			Open: w.open, Signal: w.signal, Cancelled: w.cancelled, Fixed: w.fixed,
+			Open: w.open, Signal: w.signal, Cancelled: w.cancelled, Fixed: w.fixed, Refusal: w.refusal,
 		}
 	}
 	return r
 }
 
 func (r *continuationRecord) restore() *continuation {
-	c := &continuation{record: r.Log.restore(), failed: r.FailedLog.restore(), skipped: r.Skipped, revoked: r.Revoked}
+	c := &continuation{record: r.Log.restore(), failed: r.FailedLog.restore(), skipped: r.Skipped}
 	c.commits = commitCount{series: r.Series, current: r.Commits, highest: r.MostCommits}
 	c.outages = r.Outages
 	for _, s := range r.Inbox {
@@ -191,10 +192,24 @@ func (r *continuationRecord) restore() *continuation {
 	if w := r.Wait; w != nil {
 		c.wait = &lastWait{
 			runs: w.Runs, signals: w.Signals, any: w.Any, shielded: w.Shielded, restartable: w.Restartable,
-			open: w.Open, signal: w.Signal, cancelled: w.Cancelled, fixed: w.Fixed,
+			open: w.Open, signal: w.Signal, cancelled: w.Cancelled, fixed: w.Fixed, refusal: w.Refusal,
 		}
 	}
 	return c
+}
+
+type cancellationRecord struct {
+	Phase   cancelPhase
+	Mode    cancelMode
+	Timeout *queue.Error
+	Due     int64
+}
+
+func (c *cancellation) record() *cancellationRecord {
+	if c == nil {
+		return nil
+	}
+	return &cancellationRecord{Phase: c.phase, Mode: c.mode, Timeout: c.timeout, Due: c.due}
 }
 
 type replayLogRecord struct {

@@ -22,6 +22,8 @@ import (
 // generator creates random but plausible commands. It learns from the effects
 // of earlier ones.
 type generator struct {
+	stagedChildren map[queue.ID]uint32 // number of parts, by parent
+
 	t         *rapid.T
 	verbs     []string
 	n         uint32
@@ -75,6 +77,8 @@ func (g *generator) calls(namespace string, limit int) command.Calls {
 			s.Timeout = match.Long
 		}
 		s.MaxDeliveries = uint16(rapid.IntRange(1, 2).Draw(g.t, "deliveries"))
+		s.TotalTimeout = rapid.SampledFrom([]int64{0, 0, 0, 3e9}).Draw(g.t, "total timeout")
+		s.VersionNamed = g.flip("named")
 		s.ResultTTL = rapid.Int64Range(1e9, 20e9).Draw(g.t, "resultttl")
 		s.AckEarly = g.pick("ack", "late", "late", "early") == "early"
 		s.Retry = queue.Retry{Given: true, Max: 2, Backoff: 1e9, FactorMil: 2000, MaxBackoff: 60e9}

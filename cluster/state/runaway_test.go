@@ -8,7 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// A task that starts itself is stopped at a depth of sixteen, also if the
+// A task that starts itself and stays is stopped at a depth of sixteen, also if the
 // machine is reloaded at each step.
 func TestTasksSpawnOneAnotherSoDeep(t *testing.T) {
 	r := newRig(t)
@@ -16,7 +16,7 @@ func TestTasksSpawnOneAnotherSoDeep(t *testing.T) {
 	a := r.submit(1, nil).Effects.Assigned
 	for n := byte(1); n <= maxDepth; n++ {
 		x := r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: a[0].ID, Fence: a[0].Fence,
-			Runs: []command.NewRun{childRun(n, 1, "mod")}, Outcome: done("1")}}})
+			Runs: []command.NewRun{childRun(n, 1, "mod")}, Outcome: queue.Outcome{OK: true, Defer: &queue.Deferral{After: 1e15}}}}})
 		a = x.Effects.Assigned
 		if len(a) != 1 || a[0].ID != childID(n).Plus(1) {
 			t.Fatalf("%d deep: %+v", n, a)
@@ -26,7 +26,7 @@ func TestTasksSpawnOneAnotherSoDeep(t *testing.T) {
 	x := r.do(&command.Complete{Session: s, Results: []command.TaskResult{{ID: a[0].ID, Fence: a[0].Fence,
 		Runs: []command.NewRun{childRun(maxDepth+1, 1, "mod")}, Outcome: done("1")}}})
 	v, _, err := DecodeTask(r.sink[string(keys.Finished(a[0].ID))])
-	if err != nil || len(x.Effects.Assigned) != 0 || v.State != queue.Failure || v.Error.Type != errTooDeep || len(r.m.Runs()) != 0 {
+	if err != nil || len(x.Effects.Assigned) != 0 || v.State != queue.Failure || v.Error.Type != errTooDeep || len(r.m.Runs()) != maxDepth-1 {
 		t.Errorf("one deeper: %+v, %v", v, err)
 	}
 }

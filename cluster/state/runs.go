@@ -49,7 +49,8 @@ type run struct {
 	created       int64
 	parent        queue.ID             // the task that started it
 	holder        queue.ID             // the task that can ask for its result, see heldRun
-	ofFunction    bool                 // it descends from a function that waits, see leaveFamily
+	ofFunction    bool                 // it descends from a durable function, see leaveFamily
+	tied          bool                 // it is cancelled with the task that started it, see runTable.tie
 	early         []earlySignal        // oldest first
 	root          queue.ID             // the task or run from which it descends, see family
 	tasks         int64                // number of tasks that it can create
@@ -220,7 +221,7 @@ func (rs *runs) newRuns(namespace string, list []command.NewRun) ([]*run, *comma
 	return runs, nil
 }
 
-// beginChildren creates the child runs that an attempt asks for: all of them or
+// beginChildren creates the child runs of a task: all of them or
 // none.
 func (rs *runs) beginChildren(t *task, children []command.NewRun) *command.Result {
 	for i := range children {

@@ -191,9 +191,7 @@ func (rs *runs) forgetRevoked(r *run) {
 	}
 }
 
-// revoke ends a task that has not started. If the task is assigned, its worker
-// drops it unless the attempt is running. With Terminate the worker stops a
-// running attempt too; the task then ends as the worker reports.
+// revoke cancels a task, or terminates it.
 func (rs *runs) revoke(c *command.Revoke) command.Result {
 	t := rs.taskTable.byID[c.ID]
 	if t == nil {
@@ -208,7 +206,11 @@ func (rs *runs) revoke(c *command.Revoke) command.Result {
 	if t.flags&flagDead != 0 {
 		return *command.Refuse(command.CodeEnded, "task_finished", c.ID)
 	}
-	rs.tasks.revokeTask(t, c.Terminate)
+	if c.Terminate {
+		rs.tasks.terminate(t)
+	} else {
+		rs.tasks.cancel(t, atNextWait)
+	}
 	return command.Result{}
 }
 
@@ -228,11 +230,15 @@ func (rs *runs) revokeMany(c *command.RevokeMany) command.Result {
 		// Revoking a task again only has an effect if it now terminates the running attempt.
 		escalates := c.Terminate && t.assignment != nil && t.flags&flagTerminate == 0
 		redundant := t.flags&flagRevoked != 0 && !escalates
-		if redundant || t.extra.cleansUp() && !c.Terminate {
+		if redundant || t.extra.cancelling() != nil && !c.Terminate {
 			out.Refused = append(out.Refused, uint32(i))
 		}
 		rs.entry.Spend()
-		rs.tasks.revokeTask(t, c.Terminate)
+		if c.Terminate {
+			rs.tasks.terminate(t)
+		} else {
+			rs.tasks.cancel(t, atNextWait)
+		}
 	}
 	return out
 }

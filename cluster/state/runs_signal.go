@@ -27,8 +27,14 @@ func (s taskSignal) drop(lg *ledger, namespace string, task queue.ID) {
 	lg.entry.Delete(keys.Signal(task, s.number))
 }
 
-// signal adds a signal to the inbox of a task, and ends a wait for it.
+// signal adds a signal to the inbox of a task, and ends a wait for it. The id of a run with a single task stands for that task.
 func (rs *runs) signal(c *command.SignalTask) command.Result {
+	if r := rs.runTable.byID[c.ID]; r != nil && r.namespace == c.Namespace {
+		if r.tasks != 1 || r.workflow != nil {
+			return *command.Refuse(command.CodeConflict, "signal_to_many_tasks", c.ID)
+		}
+		c = &command.SignalTask{Namespace: c.Namespace, ID: r.id.Plus(1), Name: c.Name, Value: c.Value}
+	}
 	if rs.taskTable.byID[c.ID] == nil {
 		return rs.signalUpcoming(c)
 	}
@@ -60,6 +66,19 @@ func (rs *runs) signal(c *command.SignalTask) command.Result {
 		rs.tasks.resume(t)
 	}
 	return command.Result{}
+}
+
+// unreadSignals returns the names of the signals that no wait has received, oldest first. f can be nil.
+func (f *continuation) unreadSignals() (names []string) {
+	if f == nil {
+		return nil
+	}
+	for _, s := range f.inbox {
+		if f.wait == nil || f.wait.signal != s.number {
+			names = append(names, s.name)
+		}
+	}
+	return names
 }
 
 func (f *continuation) inboxSize() (n int64) {

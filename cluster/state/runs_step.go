@@ -82,7 +82,7 @@ func (rs *runs) advanceCancelled(r *run) bool {
 		if t != nil && t.flags&(flagDead|flagRevoked) == 0 {
 			rs.entry.Spend()
 			r.revoking.at++
-			rs.tasks.revokeTask(t, t.extra.lastWait() == nil) // a function that has waited cleans up
+			rs.tasks.cancel(t, interrupting)
 			return true
 		}
 	}
@@ -357,11 +357,17 @@ func (rs *runs) endRun(r *run) {
 	rs.forgetRun(r)
 	rs.pastEnded(r)
 	rs.notifyWaiters(r)
+	if r.tied {
+		rs.tasks.tiedRunEnded(r.id, r.starter())
+	}
 }
 
 // cancelRun cancels a run. It returns false and changes nothing if the run has
 // ended or is already cancelled.
 func (rs *runs) cancelRun(r *run) bool {
+	if r.stage != nil {
+		rs.beginStaged(r)
+	}
 	if !r.begun() {
 		return rs.workflows.cancelQueuedRun(r)
 	}

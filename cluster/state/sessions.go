@@ -126,8 +126,8 @@ func (ss *sessions) stepEnding(e *ending) bool {
 // in any case, because it must run at most once.
 func (ss *sessions) releaseLostAssignment(t *task, worker string, begun bool, lost *queue.Outcome) {
 	switch {
-	case t.flags&flagRevoked != 0:
-		ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t.ref())}, worker)
+	case t.flags&flagRevoked != 0, t.extra.abandoned():
+		ss.tasks.endCancelled(t, &queue.Outcome{}, worker)
 	case t.stopped():
 		ss.requeueStopped(t, &queue.Outcome{}, worker)
 	case t.spec.AckEarly:
@@ -450,8 +450,8 @@ func (ss *sessions) handBack(c *command.HandBack) command.Result {
 		}
 		ss.entry.Spend()
 		ss.unassign(t)
-		if t.flags&flagRevoked != 0 {
-			ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: ss.runTable.whyRevoked(t.ref())}, "")
+		if t.flags&flagRevoked != 0 || t.extra.abandoned() {
+			ss.tasks.endCancelled(t, &queue.Outcome{}, "")
 			continue
 		}
 		if t.stopped() {

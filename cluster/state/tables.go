@@ -59,6 +59,7 @@ type runTable struct {
 	items        map[queue.ID]*endedItems // ended runs that expire with an unfinished one
 	held         map[queue.ID]*heldRun
 	heldBy       map[queue.ID][]*heldRun           // by their holder, ordered by id
+	tied         map[queue.ID][]queue.ID           // runs by the task with which they are cancelled, ordered by id
 	pasts        map[runQueueName][]*pastRunStates // past runs of workflows with depends_on_past, in order of time
 	pastsToCheck heap.Heap[*pastRunStates]         // runs whose tasks may no longer have to wait for the run before
 	reopened     map[queue.ID]*reopened            // runs that were reopened or deleted after their end
@@ -80,6 +81,7 @@ func newRunTable(e *entry.Entry, d *dirty) runTable {
 		reopenDue:    newReopened(),
 		items:        map[queue.ID]*endedItems{},
 		held:         map[queue.ID]*heldRun{},
+		tied:         map[queue.ID][]queue.ID{},
 		heldBy:       map[queue.ID][]*heldRun{},
 	}
 }

@@ -47,7 +47,7 @@ func (t *task) ref() taskRef {
 type taskFlags uint8
 
 const (
-	flagRevoked        taskFlags = 1 << iota // revoked while it was assigned
+	flagRevoked        taskFlags = 1 << iota // terminated while it was assigned, or revoked while it was staged
 	flagTerminate                            // the running attempt must stop: its task was revoked, or its namespace or module was stopped
 	flagDead                                 // dead-lettered
 	flagStaged                               // part of a stage that is not accepted yet
@@ -77,6 +77,7 @@ type extra struct {
 	deferral     *deferral        // set while it waits without a slot
 	decision     *pendingDecision // set for a node that needs a decision by the leader
 	continuation *continuation    // set once it has a record or a signal
+	cancellation *cancellation    // set once it is cancelled, or if it has a total timeout
 	resumes      uint32           // number of times that it was deferred
 	shadow       string           // name shown to people
 	client       *queue.ClientID  // id that the client chose
@@ -116,7 +117,7 @@ func (t *task) ensureExtra() *extra {
 // trim releases an extra whose fields are all empty.
 func (t *task) trim() {
 	x := t.extra
-	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil &&
+	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil && x.cancellation == nil &&
 		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" && x.decision == nil {
 		t.extra = nil
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/entry"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
@@ -87,6 +88,9 @@ func (ts *tasks) start(t *task) {
 		ts.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
 		return
 	}
+	if limit := t.spec.TotalTimeout; limit > 0 && t.ensureExtra().cancellation == nil {
+		ts.setCancelPhase(t.ensureCancellation(), cancelScheduled, entry.AddTime(max(t.ready, ts.entry.Now), limit))
+	}
 	if t.ready > ts.entry.Now {
 		ts.schedule(t)
 		return
@@ -97,7 +101,9 @@ func (ts *tasks) start(t *task) {
 // makeReady puts a task into its ready queue. A timer watches its expiry there.
 func (ts *tasks) makeReady(t *task) {
 	ts.taskTable.endDebounce(t)
-	ts.answerCancelled(t)
+	if c := t.extra.cancelling(); c != nil && !ts.admitCancelled(c) {
+		return
+	}
 	if t.expires != 0 && t.expires <= ts.entry.Now {
 		ts.expire(t)
 		return
@@ -165,9 +171,12 @@ func (ts *tasks) random(id queue.ID, retries uint32) uint64 {
 func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string) {
 	ts.queues.matching.Remove(&t.Item, ts.entry.Now)
 	ts.clearTimer(t)
+	unread := t.extra.continuationOrNil().unreadSignals()
 	ts.dropContinuation(t)
+	ts.dropCancellation(t.extra)
 	v := t.view()
 	v.State = state
+	v.UnreadSignals = unread
 	v.FinishedAt = ts.entry.Now
 	if state == queue.UpstreamFailed { // the task depends on the previous run of its workflow
 		v.Cause = t.id

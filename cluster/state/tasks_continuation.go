@@ -21,7 +21,6 @@ type continuation struct {
 	inbox  []taskSignal    // oldest first
 	// skipped counts the task's resumes that have left no state of DEFER for the next attempt.
 	skipped uint32
-	revoked bool // it runs only to clean up
 	commits commitCount
 	outages uint32 // see queue.AttemptEnd.Outages
 }
@@ -57,7 +56,8 @@ type lastWait struct {
 	open      []queue.ID // the runs that had not ended
 	signal    uint64     // number of the signal in the inbox, or 0
 	cancelled bool
-	fixed     bool // the record was extended, so not even a revoke may change the answer
+	refusal   *queue.Error // of a child or a signal that the function has requested before the wait
+	fixed     bool         // the record was extended, so not even a revoke may change the answer
 }
 
 // storedReplayLog describes a record in the store. It is zero if there is none.
@@ -128,9 +128,6 @@ func (x *extra) lastWait() *lastWait {
 	return nil
 }
 
-// cleansUp reports whether the task was revoked, and continues only so that its function can clean up.
-func (x *extra) cleansUp() bool { return x.continuationOrNil() != nil && x.continuation.revoked }
-
 // deferrals returns how often the task was deferred, without the waits of its function.
 func (x *extra) deferrals() uint32 {
 	return x.resumeCount() - cmp.Or(x.continuationOrNil(), &continuation{}).skipped
@@ -156,17 +153,20 @@ func (t *task) madeProgress() {
 const minSleep = int64(1e6)
 
 // beginWait stores the record of a task that has just been deferred. The wait can be over at once.
-func (ts *tasks) beginWait(t *task, o *queue.Outcome) {
+func (ts *tasks) beginWait(t *task, o *queue.Outcome, refusal *queue.Error) {
 	f, d := t.ensureContinuation(), t.extra.deferral
 	f.record.replace(ts.ledger, t, keys.KindRecord, o.Record)
 	w := &lastWait{runs: o.Defer.Wait, signals: o.Defer.Signals, any: o.Defer.Any, shielded: o.Defer.Cancelled, restartable: o.Defer.Restartable}
+	w.refusal = refusal
 	f.wait = w
 	f.skipped++
 	f.commits.endSeries()
 	t.madeProgress()
 	ended := len(w.runs) > 0 && len(d.wait) == 0 || w.any && slices.ContainsFunc(w.runs, func(id queue.ID) bool { return !slices.Contains(d.wait, id) })
 	switch {
-	case ended, f.revoked && !w.shielded, f.chooseSignal():
+	case t.extra.cancelling() != nil && w.canRaise():
+		ts.raiseAtWait(t.extra.cancellation)
+	case ended, refusal != nil, f.chooseSignal():
 		ts.resume(t)
 	case o.Defer.After > 0 || len(w.runs)+len(w.signals) == 0:
 		ts.setTimer(t, ts.entry.After(max(o.Defer.After, minSleep)))
@@ -231,51 +231,6 @@ func (ts *tasks) dropContinuation(t *task) {
 	t.extra.continuation = nil
 }
 
-// requestCleanup revokes a task that has waited. Its function learns that from the answer to this wait, or else to the next one.
-func (ts *tasks) requestCleanup(t *task) {
-	f := t.extra.continuationOrNil()
-	if f.revoked {
-		return
-	}
-	f.revoked = true
-	ts.dirty.task(t)
-	switch a := t.assignment; {
-	case a != nil: // the worker hands it back unless it has begun
-		ts.effects.Kills = append(ts.effects.Kills, Kill{Session: a.session.id, Fence: a.fence, ID: t.id})
-	case f.wait.shielded:
-	case t.state == queue.Deferred:
-		ts.resume(t)
-	case t.state == queue.Retrying:
-		ts.clearTimer(t)
-		t.ready = ts.entry.Now
-		ts.requeue(t)
-	default:
-		ts.answerCancelled(t)
-	}
-}
-
-// answerCancelled puts a revoke into the answer for the next attempt, and cancels the children that the function has waited for.
-func (ts *tasks) answerCancelled(t *task) {
-	if w := t.extra.lastWait(); w != nil && t.extra.cleansUp() && !w.shielded && !w.fixed {
-		w.cancelled, w.signal = true, 0
-		ts.cancelOwnRuns(t, w.open)
-	}
-}
-
-// cancelOwnRuns cancels those of the runs that the task itself has started.
-func (ts *tasks) cancelOwnRuns(t *task, runs []queue.ID) {
-	for _, id := range runs {
-		r := ts.runTable.byID[id]
-		if r == nil {
-			continue
-		}
-		heldAcrossWait := r.holder == t.id && t.extra.lastWait() != nil && r.begun()
-		if r.parent == t.id || heldAcrossWait {
-			ts.runs.cancelChild(r, ts.runTable.runOf(t.ref()))
-		}
-	}
-}
-
 // unfinished returns a task that a user's command names.
 func (tt *taskTable) unfinished(namespace string, id queue.ID) (*task, *command.Result) {
 	t := tt.byID[id]
@@ -296,6 +251,7 @@ type Continuation struct {
 	Signal     string
 	SignalKey  []byte // of its value
 	Cancelled  bool
+	Refusal    *queue.Error
 }
 
 // count adds the records and signals of a loaded task to the usage of its namespace.

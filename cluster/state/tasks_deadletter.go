@@ -19,6 +19,7 @@ func (ts *tasks) deadLetter(t *task, e *queue.Error) {
 	ts.taskTable.forgetUnique(t)
 	ts.dropTaskCheckpoint(t)
 	ts.dropContinuation(t)
+	ts.dropCancellation(t.extra)
 	lapses := ts.entry.After(ts.queues.deadTTL(t.list))
 	x := t.ensureExtra()
 	x.lastError, x.finished, x.removedAt = e, ts.entry.Now, max(lapses, ts.entry.After(t.spec.ResultTTL))

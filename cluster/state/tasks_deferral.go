@@ -14,7 +14,7 @@ import (
 type deferral struct {
 	wait    []queue.ID // unfinished runs
 	replace bool
-	decide  bool  // all runs have ended, and the leader must read the result
+	decide  bool  // the wait is over, and the leader must decide what follows
 	until   int64 // earliest time to resume, even if all runs have ended
 }
 
@@ -83,8 +83,8 @@ func (tt *taskTable) tooMany(d *queue.Deferral) *queue.Error {
 }
 
 // deferTask parks a task, without a worker slot, until the runs or the time
-// that it waits for.
-func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string) {
+// that it waits for. A refusal ends the wait of a durable function at once, and is raised there.
+func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string, refusal *queue.Error) {
 	d := &deferral{replace: o.Defer.Replace}
 	for _, id := range o.Defer.Wait {
 		if r := ts.runTable.byID[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
@@ -101,8 +101,9 @@ func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string) {
 	t.setDeferred()
 	ts.dirty.task(t)
 	ts.recordTransition(t, queue.Deferred, nil)
+	ts.tieWaitingRun(t.ref())
 	if o.Waits() {
-		ts.beginWait(t, o)
+		ts.beginWait(t, o, refusal)
 		return
 	}
 	d.until = ts.entry.After(ts.minPause(t.extra.deferrals(), true))
@@ -136,7 +137,7 @@ func (ts *tasks) awaitedRunsEnded(t *task) {
 
 // resume continues a deferred task when the first of its events arrives. If a
 // child run's result replaces the task's, the leader has to read that result
-// first.
+// first. It also chooses the version for a new call, if there is newer code.
 func (ts *tasks) resume(t *task) {
 	d := t.extra.deferral
 	ts.clearTimer(t)
@@ -145,11 +146,12 @@ func (ts *tasks) resume(t *task) {
 		ts.suspendTimedOut(t)
 		return
 	}
-	if w := t.extra.lastWait(); w != nil {
+	if w := t.extra.lastWait(); w != nil && !w.cancelled {
 		w.open = d.wait
 	}
 	ts.taskTable.forgetAwait(t)
-	if d.replace {
+	needsVersion := !d.decide && !t.extra.inCall() && ts.hasNewerCode(t.ref())
+	if d.replace || needsVersion {
 		d.decide = true
 		ts.countBlocked(t)
 		ts.taskTable.deciding[t.id] = t
@@ -200,7 +202,7 @@ func (ts *tasks) extendRunTTL(r *run, ttl int64) {
 func (ts *tasks) dropDeferral(t *task) {
 	wait := slices.Clone(t.extra.deferral.wait)
 	ts.taskTable.forgetAwait(t)
-	ts.cancelOwnRuns(t, wait)
+	ts.cancelOwnRuns(t.ref(), wait)
 }
 
 // resumeCount returns how often the task was deferred.

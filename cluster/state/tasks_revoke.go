@@ -5,30 +5,23 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// revokeTask revokes an unfinished task.
-func (ts *tasks) revokeTask(t *task, terminate bool) {
-	if !terminate && t.extra.lastWait() != nil {
-		ts.requestCleanup(t)
+// terminate ends a task without a clean-up. If an attempt is running, the worker kills it first.
+func (ts *tasks) terminate(t *task) {
+	if t.extra != nil && t.extra.stage != nil { // it ends when its batch reaches it
+		t.flags |= flagRevoked
+		ts.dirty.task(t)
 		return
 	}
-	if t.assignment == nil {
-		if t.extra != nil && t.extra.stage != nil {
-			t.flags |= flagRevoked
-			ts.dirty.task(t)
-			return
-		}
-		if t.state == queue.Deferred {
-			ts.dropDeferral(t)
-		}
-		ts.end(t, queue.Revoked, &queue.Outcome{Error: ts.runTable.whyRevoked(t.ref())}, "")
+	if a := t.assignment; a != nil {
+		t.flags |= flagRevoked | flagTerminate
+		ts.dirty.task(t)
+		ts.effects.Kills = append(ts.effects.Kills, Kill{Session: a.session.id, Fence: a.fence, ID: t.id, Terminate: true})
 		return
 	}
-	t.flags |= flagRevoked
-	if terminate {
-		t.flags |= flagTerminate
+	if t.state == queue.Deferred {
+		ts.dropDeferral(t)
 	}
-	ts.dirty.task(t)
-	ts.effects.Kills = append(ts.effects.Kills, Kill{Session: t.assignment.session.id, Fence: t.assignment.fence, ID: t.id, Terminate: terminate})
+	ts.endCancelled(t, &queue.Outcome{}, "")
 }
 
 // purge is the progress of purging a queue. It visits the tasks in the order of
@@ -67,10 +60,9 @@ func (ts *tasks) stepPurge(p *purge) bool {
 		t := p.next
 		p.next, p.done = t.next, t.Seq
 		ts.entry.Spend()
-		if t.assignment == nil && t.extra.lastWait() != nil {
-			ts.revokeTask(t, true)
-		} else if t.assignment == nil && t.state != queue.Deferred && t.flags&(flagDead|flagStaged) == 0 {
-			ts.end(t, queue.Revoked, &queue.Outcome{Error: revokedError()}, "")
+		waits := t.assignment == nil && t.flags&(flagDead|flagStaged) == 0
+		if waits && (t.state != queue.Deferred || t.extra.inCall()) {
+			ts.cancel(t, atNextWait)
 		}
 	}
 	ts.ReadyQueueChanged(ts.queues.matching.ReadyQueue(p.list.namespace, p.list.name))

@@ -68,6 +68,7 @@ func (g *generator) flowCommand() command.Command {
 		c.Workflow.MaxRuns = uint32(rapid.IntRange(0, 2).Draw(g.t, "maxruns"))
 		c.Workflow.ShareFiles = g.pick("share files", "no", "yes") == "yes"
 		c.Workflow.FailFast = g.pick("failfast", "no", "no", "yes") == "yes"
+		c.Workflow.ParamsDigest[0] = g.pick("params", "a", "a", "a", "b")[0]
 		c.Workflow.PauseAfter = uint32(rapid.IntRange(0, 2).Draw(g.t, "pauseafter"))
 		if g.pick("timed", "no", "yes") == "yes" {
 			c.Workflow.Timeout, c.Workflow.Deadline = rapid.Int64Range(0, 9e9).Draw(g.t, "timeout"), rapid.Int64Range(0, 9e9).Draw(g.t, "deadline")

@@ -26,6 +26,7 @@ type workflows struct {
 type workflowRun struct {
 	doc       *command.Document // the workflow's version that the run uses
 	code      runCode
+	keepsCode bool // the caller has named its version, or it has the code of its parent run
 	runQueue  *runQueue
 	ticket    uint64 // its place among the waiting runs of the run queue
 	logical   int64
@@ -107,6 +108,7 @@ func (ws *workflows) enqueue(c *command.StartRun, parent runCode) (*run, *comman
 	if len(c.Files) > 0 {
 		r.holds = append(r.holds, ws.blobs.RetainFiles(r.id, r.namespace, c.Files))
 	}
+	r.workflow.keepsCode = c.Version != 0 || len(parent) > 0
 	doc.Live++
 	code.retain()
 	ws.runTable.byID[r.id] = r
@@ -139,6 +141,9 @@ func (ws *workflows) launch(r *run) {
 	if r.reopens() {
 		ws.continueReopened(r)
 	} else {
+		if !cancelled {
+			ws.takeCurrentCode(r)
+		}
 		ws.runs.beginRun(r)
 	}
 	ws.updateRunQueue(l)

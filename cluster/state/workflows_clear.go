@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
+	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -60,10 +61,18 @@ func (ws *workflows) clearNodes(c *command.ClearNodes) command.Result {
 	ws.noteCleared(r, noted, c)
 	for _, t := range old {
 		ws.entry.Spend()
-		if t.assignment != nil { // the others end immediately
+		queued := t.Where != match.Out && t.extra.inCall()
+		if queued { // it may be waiting for the limit that it leaves
+			ws.queues.matching.Remove(&t.Item, ws.entry.Now)
+		}
+		if t.assignment != nil || t.extra.inCall() { // the others end immediately
 			ws.queues.leaveRun(t)
 		}
-		ws.tasks.revokeTask(t, true)
+		if queued {
+			ws.queues.matching.Push(&t.Item, ws.queues.flowOf(t), ws.entry.Now)
+			ws.dirty.task(t)
+		}
+		ws.tasks.cancel(t, interrupting)
 	}
 	for _, n := range nodes {
 		if c.Mark == 0 {

@@ -13,7 +13,7 @@ const maxRunCode = 1000
 
 // runCode holds the versions of all modules and workflows that a workflow run and its descendants
 // can call without naming a version, ordered by kind and name. They are chosen when the run is
-// created or cleared, and cannot be deleted before it ends.
+// created, again when it begins or is cleared, and cannot be deleted before it ends.
 type runCode []*command.Document
 
 // version returns the version of a module or a workflow, or 0 if the run does not keep it.
@@ -126,5 +126,54 @@ func (ws *workflows) renewCode(r *run, named command.Versions) *command.Result {
 	r.specs, r.workflow.code = nil, code
 	code.retain()
 	ws.runs.pin(r, specs)
+	return nil
+}
+
+// takeCurrentCode moves a run that is about to begin to the newest versions of its workflow and its
+// modules. Graph and modules were written for each other, so if one of them does not fit, the run keeps both.
+func (ws *workflows) takeCurrentCode(r *run) {
+	w := r.workflow
+	doc := ws.versionOf(r.namespace, w.doc.Name, 0)
+	if w.keepsCode || doc == nil || doc.Workflow.ParamsDigest != w.doc.Workflow.ParamsDigest {
+		return
+	}
+	p := ws.runTable.plans[doc.Workflow.Plan]
+	tiedToGraph := len(r.revoked)+len(r.early) > 0 || p.dependsOnPast != r.plan.dependsOnPast
+	if doc != w.doc && tiedToGraph {
+		return
+	}
+	code, refused := ws.chooseCode(r.namespace, p, nil)
+	if refused != nil || doc == w.doc && slices.Equal(code, w.code) {
+		return
+	}
+	moreTasks := max(int64(p.build.Tasks())-r.tasks, 0)
+	if ws.admission.admitSpecs(p.specs) != nil || ws.admission.admitTasks(r.namespace, moreTasks, 0) != nil {
+		return
+	}
+
+	ws.entry.Charge(len(p.specs))
+	ws.runs.unpin(r)
+	w.doc.Live--
+	doc.Live++
+	code.retain()
+	w.doc, w.code = doc, code
+	r.plan, r.specs = p, nil
+	ws.admission.measureRun(r)
+	ws.runs.pin(r, p.specs)
+}
+
+// workflowAbove returns the closest unfinished workflow run that a task belongs to or descends from, or nil.
+func workflowAbove(tt *taskTable, rt *runTable, t taskRef) *workflowRun {
+	for range maxDepth + 1 {
+		r := rt.runOf(t)
+		if r == nil {
+			return nil
+		}
+		parent := tt.byID[r.parent]
+		if r.workflow != nil || parent == nil {
+			return r.workflow
+		}
+		t = parent.ref()
+	}
 	return nil
 }

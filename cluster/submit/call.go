@@ -74,6 +74,12 @@ func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 		}
 		s.SoftTimeout = int64(*c.SoftTimeout)
 	}
+	if c.TotalTimeout != nil {
+		if *c.TotalTimeout <= 0 {
+			return fieldError("total_timeout", "must be more than 0")
+		}
+		s.TotalTimeout = int64(*c.TotalTimeout)
+	}
 	if c.CPUTimeout != nil {
 		if *c.CPUTimeout <= 0 || c.CPUTimeout.Std() > l.TaskTimeout {
 			return fieldError("cpu_timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+": for more, start windrowd with a larger --max-timeout")

@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,24 +21,119 @@ const (
 	ErrCanvasTooLarge = "canvas_too_large"
 )
 
-// Child checks the canvas of a run that a task starts, and returns the run. Its tasks inherit
-// the labels of the task. ".TASK" names a task of the same module. They use the task's version of
-// that module, and the given versions of others. failed says what is wrong with the canvas; after
-// any other error, try again.
-func (s *Submitter) Child(ctx context.Context, parent *queue.View, versions command.Versions, labels []byte, c *queue.ChildRun) (
-	run command.NewRun, failed *queue.Error, err error,
-) {
-	own := command.DocumentVersion{Kind: command.KindModule, Name: parent.Spec.Module, Version: parent.Spec.Version}
-	r, err := s.child(ctx, parent, append(command.Versions{own}, versions...), labels, c)
+// Parent holds what child runs inherit from the task that starts them.
+type Parent struct {
+	Task *queue.View
+	// Versions lists the code of its run. Children use these versions, and the task's own version of its module.
+	Versions command.Versions
+	Labels   []byte // a JSON object, or nil
+	// NewCode lets children use the newest versions instead, where those are compatible.
+	NewCode bool
+}
+
+// Child is a checked child run: the parts of a canvas's graph, or the start of a workflow.
+type Child struct {
+	Parts    []command.NewRun
+	Workflow *command.StartRun
+}
+
+// Child checks a run that a task starts. ".TASK" names a task of the parent's module.
+// failed says what is wrong with the request; after any other error, try again.
+func (s *Submitter) Child(ctx context.Context, parent *Parent, c *queue.ChildRun) (child Child, failed *queue.Error, err error) {
+	if isWorkflowCall(c.Canvas) {
+		child.Workflow, err = s.childWorkflow(ctx, parent, c)
+	} else {
+		child.Parts, err = s.childParts(ctx, parent, c)
+	}
 	if err != nil {
 		failed, err = taskError(ErrInvalidCanvas, err)
+	}
+	return child, failed, err
+}
+
+// Callback checks a single call that the cluster makes on behalf of a task, and returns its run. It reports errors like Child.
+func (s *Submitter) Callback(ctx context.Context, parent *Parent, call []byte) (run command.NewRun, failed *queue.Error, err error) {
+	child, failed, err := s.Child(ctx, parent, &queue.ChildRun{ID: NewRunID(), Canvas: call})
+	switch {
+	case failed != nil || err != nil:
 		return run, failed, err
+	case len(child.Parts) != 1:
+		return run, &queue.Error{Type: ErrCanvasTooLarge, Message: "a callback must be a single call"}, nil
 	}
-	if !r.parts.small() {
-		return run, TooLarge(), nil
+	return child.Parts[0], nil, nil
+}
+
+func (s *Submitter) childParts(ctx context.Context, parent *Parent, c *queue.ChildRun) ([]command.NewRun, error) {
+	r, err := s.childWithBestCode(ctx, parent, c)
+	if err != nil {
+		return nil, err
 	}
-	run, err = r.part(0)
-	return run, nil, err
+	parts := make([]command.NewRun, len(r.parts.list))
+	for i := range parts {
+		if parts[i], err = r.part(i); err != nil {
+			return nil, err
+		}
+		for k := range parts[i].Part.Specs {
+			if spec := &parts[i].Part.Specs[k]; parent.Task.Spec.VersionNamed && spec.Module == parent.Task.Spec.Module {
+				spec.VersionNamed = true
+			}
+		}
+	}
+	return parts, nil
+}
+
+// workflowCall is what a task sends instead of a canvas to start a workflow.
+type workflowCall struct {
+	Workflow string          `json:"workflow"`
+	Params   json.RawMessage `json:"params"`
+}
+
+// isWorkflowCall looks only at the first member, because a canvas can be large.
+func isWorkflowCall(text []byte) bool {
+	return bytes.HasPrefix(bytes.TrimLeft(text, "{ \t\r\n"), []byte(`"workflow"`))
+}
+
+func (s *Submitter) childWorkflow(ctx context.Context, parent *Parent, c *queue.ChildRun) (*command.StartRun, error) {
+	var call workflowCall
+	decoder := json.NewDecoder(bytes.NewReader(c.Canvas))
+	decoder.DisallowUnknownFields()
+	if len(c.Canvas) > queue.MaxRunMeta || decoder.Decode(&call) != nil {
+		return nil, fieldError("workflow", fmt.Sprintf(`must be {"workflow": NAME, "params": {…}}, with at most %d KiB`, queue.MaxRunMeta>>10))
+	}
+	spec := &parent.Task.Spec
+	version := parent.Versions.Of(command.KindWorkflow, call.Workflow)
+	d, err := s.FindWorkflow(spec.Namespace, call.Workflow, version)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkMayStart(spec, &d); err != nil {
+		return nil, err
+	}
+	var inherited wire.Canvas
+	if err := inheritLabels(&inherited, parent.Labels); err != nil {
+		return nil, err
+	}
+	in := &wire.WorkflowStart{Params: call.Params, Labels: inherited.Labels, Version: int(version)}
+	start, err := s.StartRun(ctx, &d, in, "task:"+parent.Task.ID.String())
+	if err != nil {
+		return nil, err
+	}
+	start.ID = c.ID
+	return start, s.checkRunID(c.ID)
+}
+
+// checkMayStart lets a task start the workflows of its own module. Others can use connections
+// that the module has no access to, so they need a capability.
+func (s *Submitter) checkMayStart(spec *queue.Spec, workflow *command.Document) error {
+	doc, err := ReadWorkflow(workflow)
+	if err != nil || doc.Module == spec.Module {
+		return err
+	}
+	d, err := s.findTaskDefaults(scope{namespace: spec.Namespace}, spec.Module, spec.Task, spec.Version)
+	if err != nil || d != nil && d.startsWorkflows {
+		return err
+	}
+	return fieldError("workflow", workflow.Name+` does not belong to this module: give the task the capability "workflows"`)
 }
 
 // Detached checks a canvas that a task starts while it runs, and returns its run, which can have
@@ -118,13 +214,6 @@ func (s *Submitter) checkRunID(id queue.ID) error {
 		return errRunExists
 	}
 	return nil
-}
-
-// TooLarge returns the error of an attempt whose child runs do not fit one command. They start
-// together with the acceptance of its result, or not at all.
-func TooLarge() *queue.Error {
-	return &queue.Error{Type: ErrCanvasTooLarge, Message: fmt.Sprintf("an attempt can start at most %d child tasks, items and joins (%d KiB): "+
-		"start fewer, or submit them through the API", command.MaxSubmit, command.MaxCommand>>10)}
 }
 
 // inheritLabels adds the labels of the parent task, except those that the canvas sets itself.

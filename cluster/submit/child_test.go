@@ -26,7 +26,8 @@ func TestChild(t *testing.T) {
 	id := queue.ID{5: 9, 6: 0x70, 8: 0x80, 11: 7}
 	child := &queue.ChildRun{ID: id, Canvas: []byte(`{"chord":{"header":[{"task":".load","args":[1],"labels":{"team":"b"}},{"map":{"task":{"task":".main"},"items":[1,2]}}],
 		"body":{"task":"etl.main","link":[{"task":".load"}]}},"labels":{"own":"1"}}`)}
-	run, failed, err := s.Child(t.Context(), parent(), nil, []byte(`{"team":"a","of":"parent"}`), child)
+	made, failed, err := s.Child(t.Context(), &Parent{Task: parent(), Labels: []byte(`{"team":"a","of":"parent"}`)}, child)
+	run := made.Parts[0]
 	if err != nil || failed != nil || run.ID != id || run.Kind != "chord" || run.TTL == 0 {
 		t.Fatalf("%+v %+v %v", run, failed, err)
 	}
@@ -58,28 +59,23 @@ func TestDetached_callsNewestVersion(t *testing.T) {
 
 func TestChild_refusesWrongCanvases(t *testing.T) {
 	_, s := newTestCluster(t)
-	many := strings.TrimSuffix(strings.Repeat("1,", 600), ",")
 	for canvas, want := range map[string]string{
 		`{"chain":[]}`: "chain",
 		`{"group":[{"task":"etl.load"},{"tsk":""}]}`: "group[1].tsk",
 		`{"task":"etl.load","idempotency_key":"k"}`:  "idempotency_key",
 		`{}`: "task",
 	} {
-		run, failed, err := s.Child(t.Context(), parent(), nil, nil, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(canvas)})
-		if err != nil || failed == nil || failed.Type != "invalid_canvas" || !strings.Contains(failed.Message, want) || len(run.Part.Nodes) != 0 {
+		run, failed, err := s.Child(t.Context(), &Parent{Task: parent()}, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(canvas)})
+		if err != nil || failed == nil || failed.Type != "invalid_canvas" || !strings.Contains(failed.Message, want) || len(run.Parts) != 0 {
 			t.Errorf("%s: %+v, %v", canvas, failed, err)
 		}
-	}
-	large := &queue.ChildRun{ID: NewRunID(), Canvas: []byte(`{"map":{"task":{"task":"etl.main"},"items":[` + many + `]}}`)}
-	if _, failed, err := s.Child(t.Context(), parent(), nil, nil, large); failed == nil || failed.Type != ErrCanvasTooLarge || err != nil {
-		t.Errorf("600 items fit: %+v, %v", failed, err)
 	}
 	labels := map[string]string{}
 	for i := range MaxLabels {
 		labels[fmt.Sprint("l", i)] = "x"
 	}
 	all, _ := json.Marshal(labels)
-	if _, failed, _ := s.Child(t.Context(), parent(), nil, all, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(`{"task":"etl.main","labels":{"one":"more"}}`)}); failed == nil {
+	if _, failed, _ := s.Child(t.Context(), &Parent{Task: parent(), Labels: all}, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(`{"task":"etl.main","labels":{"one":"more"}}`)}); failed == nil {
 		t.Error("65 labels")
 	}
 }
@@ -140,7 +136,7 @@ func FuzzChild(f *testing.F) {
 		_, s := newTestCluster(t)
 		parent := &queue.View{Spec: queue.DefaultSpec("default", "etl", "main")}
 		peakmem.Check(t, 8<<20+DefinitionSize*int64(len(canvas)), func() {
-			_, _, _ = s.Child(t.Context(), parent, nil, nil, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(canvas)})
+			_, _, _ = s.Child(t.Context(), &Parent{Task: parent}, &queue.ChildRun{ID: NewRunID(), Canvas: []byte(canvas)})
 		})
 	})
 }

@@ -22,6 +22,7 @@ var samples = map[string]string{
 	"pool_slots": `2`, "ignore_result": `true`, "result_ttl": `60`, "version": `1`, "labels": `{"a":"b"}`,
 	"headers": `{"h":1}`, "shadow": `"s"`, "redact": `["input"]`, "expected": `["e"]`, "stdin": `"raw"`, "output": `"text"`,
 	"files": `{"a":"sha256:0"}`, "outputs": `["*.png"]`, "env": `{"A":"b"}`, "exit_codes": `[10]`,
+	"total_timeout": `600`,
 }
 
 // resolveWith resolves a call with some options, which are given as the members of a JSON object.

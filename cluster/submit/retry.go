@@ -67,7 +67,7 @@ func (b *Batch) changeVersion(r *resolvedCall, version uint32) error {
 		return Refuse(wire.CodeTaskNotFound, "version %d of module %s has no task %s: to retry it with the code that it had, set version to %d",
 			module.Version, module.Name, old.Task, old.Version)
 	}
-	r.spec.Version = module.Version
+	r.spec.Version, r.spec.VersionNamed = module.Version, version != 0
 	_, oldIsStored := b.submitter.cluster.Document(command.KindModule, old.Namespace, old.Module, old.Version)
 	if !oldIsStored || module.Version == old.Version {
 		return nil

@@ -59,6 +59,8 @@ type submission struct {
 	unnamed   bool // some calls have no id from the client
 	calls     command.Calls
 	files     fileClaims
+	// partialArguments is set if some calls also receive results or items.
+	partialArguments bool
 
 	// specs finds specs by their encoding, once there are several calls.
 	specs   map[string]uint32
@@ -134,7 +136,8 @@ func (b *submission) resolve(ctx context.Context, c *wire.Call, known argsKnown)
 	if err != nil {
 		return command.Call{}, err
 	}
-	spec.Version = b.found.version
+	spec.Version, spec.VersionNamed = b.found.version, c.Version != 0
+	b.partialArguments = b.partialArguments || known != argsComplete
 	call, err := callOf(c)
 	if err != nil {
 		return call, err

@@ -21,6 +21,9 @@ type taskDefaults struct {
 	params             *schema.Schema
 	defaults           *wire.Call
 	onRetry, onFailure string
+	// paramsText and resultText are the declared schemas, to compare versions.
+	paramsText, resultText string
+	startsWorkflows        bool // it has the capability "workflows"
 	// unreadable is the refusal for new calls if this program cannot read the declaration, for example because a newer one
 	// has stored it. Running them anyway would lose options such as ack and redact. Existing tasks can still finish.
 	unreadable error
@@ -64,7 +67,10 @@ func checkTaskDefaults(t *wire.ModuleTask, l *Limits) error {
 // parseTaskDefaults decodes a declaration. It does not compare the options with the node's limits, which can be lower
 // than at the upload: each call is checked after its defaults are applied, and can override one that is too high.
 func parseTaskDefaults(t *wire.ModuleTask, language string, l *Limits) (*taskDefaults, error) {
-	d := &taskDefaults{onRetry: t.OnRetry, onFailure: t.OnFailure}
+	d := &taskDefaults{
+		onRetry: t.OnRetry, onFailure: t.OnFailure, paramsText: string(t.Params), resultText: string(t.Result),
+		startsWorkflows: slices.Contains(t.Capabilities, "workflows"),
+	}
 	var err error
 	if len(t.Params) > 0 && string(t.Params) != "null" {
 		d.params, err = schema.Compile(t.Params)
@@ -122,7 +128,7 @@ func (s *Submitter) checkDeclarations(m *wire.Module) error {
 		if err := wire.CheckNetwork(m.Tasks[i].Network()); err != nil {
 			return Refuse(wire.CodeInvalidModule, "task %q: network: %v", m.Tasks[i].Name, err)
 		}
-		size += len(m.Tasks[i].Description) + len(m.Tasks[i].Params) + len(m.Tasks[i].Defaults)
+		size += len(m.Tasks[i].Description) + len(m.Tasks[i].Params) + len(m.Tasks[i].Result) + len(m.Tasks[i].Defaults)
 		if err := checkTaskDefaults(&m.Tasks[i], &s.limits); err != nil {
 			return Refuse(wire.CodeInvalidModule, "%v", err)
 		}
@@ -184,7 +190,7 @@ func (s *Submitter) loadTaskDefaults(d *command.Document, task string) (t *taskD
 		if x.Name != task {
 			continue
 		}
-		cost += textCost * (len(x.Params) + len(x.Defaults))
+		cost += textCost*(len(x.Params)+len(x.Defaults)) + len(x.Result)
 		if t, err = parseTaskDefaults(x, doc.Language, &s.limits); err != nil {
 			s.log.Warn("calls are refused: the task's schema or defaults cannot be read", slog.String("module", d.Name), slog.Any("error", err))
 			refusal := fieldError("task", fmt.Sprintf("this node cannot read module %s: %v: upgrade the node, or upload the module again", d.Name, err))

@@ -78,6 +78,8 @@ func (s *Submitter) workflow(ctx context.Context, in scope, name string, text []
 func optionsOf(d *wire.WorkflowDefinition) command.WorkflowOptions {
 	o := command.WorkflowOptions{MaxRuns: uint32(d.MaxActiveRuns), MaxTasks: uint32(d.MaxActiveTasks), TTL: queue.DefaultRunTTL,
 		PauseAfter: uint32(d.PauseAfterFailures), Leaves: d.RunState != "any_failed", FailFast: d.FailFast, ShareFiles: d.ShareFiles}
+	sum := sha256.Sum256(d.Params)
+	o.ParamsDigest = [16]byte(sum[:])
 	for _, x := range [...]struct {
 		from *wire.Duration
 		to   *int64

@@ -52,7 +52,7 @@ func (t *TaskSender) submit(ctx context.Context, d *Delivery) error {
 		return fmt.Errorf("write the call: %w", err)
 	}
 	parent := &queue.View{Spec: queue.Spec{Namespace: d.Namespace}}
-	run, failed, err := t.Submitter.Child(ctx, parent, nil, nil, &queue.ChildRun{ID: submit.NewRunID(), Canvas: call})
+	run, failed, err := t.Submitter.Callback(ctx, &submit.Parent{Task: parent}, call)
 	if err != nil {
 		return err
 	}

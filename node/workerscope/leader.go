@@ -77,7 +77,8 @@ func (c *conn) Report(ctx context.Context, r *workerproto.Report) (workerproto.R
 		if o := &result.Outcome; !o.OK && !c.canReference(ctx, o.Record.Blobs()) {
 			o.Record = nil // the error matters more
 		}
-		if o := &result.Outcome; !c.canReference(ctx, slices.Concat([]string{o.Blob, o.LogBlob, o.Layer}, result.Blobs, o.Record.Blobs(), o.Artifacts.Blobs())) {
+		o := &result.Outcome
+		if !c.canReference(ctx, slices.Concat([]string{o.Blob, o.LogBlob, o.Layer, o.ChildrenBlob}, result.Blobs, o.Record.Blobs(), o.Artifacts.Blobs())) {
 			if ctx.Err() != nil {
 				return workerproto.ReportReply{}, ctx.Err()
 			}

@@ -101,12 +101,13 @@ type Origin struct {
 	Retries      uint32 // attempts that ended in a retry
 }
 
-// Kill drops an assignment that has not started. With Terminate it also stops a
-// running one.
+// Kill drops an assignment that has not started. With Terminate it also kills a
+// running one. With Interrupt, that is cancelled, and killed only after a grace period.
 type Kill struct {
 	ID        queue.ID
 	Fence     queue.Fence
 	Terminate bool
+	Interrupt bool
 }
 
 // Heartbeat is a worker's sign of life.

@@ -221,7 +221,7 @@ func TestDecoders_refuseInvalidMessages(t *testing.T) {
 	}
 	for name, b := range map[string][]byte{
 		"cut": r.Append(nil)[:8], "unknown answer": {9}, "exit 0": append([]byte{answerResult, 0}, r.Append(nil)[2:]...),
-		"long asks": (&Result{Exit: ExitOK, Requests: make([]byte, MaxRequests+1)}).Append(nil),
+		"long asks": (&Result{Exit: ExitOK, Requests: make([]byte, MaxRequests+MaxChildBytes+1)}).Append(nil),
 		"long tail": (&Result{Exit: ExitOK, Tail: make([]byte, MaxTail+1)}).Append(nil),
 	} {
 		if _, err := DecodeMessages(b); !errors.Is(err, ErrProtocol) {

@@ -17,6 +17,10 @@ const (
 	MaxReply = 2 << 20
 )
 
+// OpKeepChildren is a host call of the sandbox itself, made before a commit. Its data continues a list of ChildRun objects that are
+// separated by commas. The parent starts these children if it has to kill the attempt.
+const OpKeepChildren int32 = 1001
+
 // HostCall is a host call that the parent must answer. The attempt waits for
 // the reply.
 type HostCall struct {
@@ -81,6 +85,8 @@ type Requests struct {
 	Defer    *Deferral  `json:"defer,omitempty"`
 	// State has the changes, a list of queue.StateChange.
 	State json.RawMessage `json:"state,omitempty"`
+	// Interruption is the answer of CANCELLED that the guest has acknowledged.
+	Interruption string `json:"interruption,omitempty"`
 }
 
 // ChildRun is a canvas to run, with an id that the child created.
@@ -101,6 +107,15 @@ type Deferral struct {
 	Restartable bool     `json:"restartable,omitempty"`
 	Signals     []string `json:"signals,omitempty"`
 	Cancelled   bool     `json:"cancelled,omitempty"`
+	Cancel      string   `json:"cancel,omitempty"` // id of a run
+	Send        *Signal  `json:"send,omitempty"`
+}
+
+// Signal is a signal to another task.
+type Signal struct {
+	To    string          `json:"to"`
+	Name  string          `json:"name"`
+	Value json.RawMessage `json:"value,omitempty"`
 }
 
 // Check returns an error if a task cannot wait in this way. With a record, its function continues where it is.
@@ -117,7 +132,7 @@ func (d *Deferral) Check(hasRecord bool) error {
 	case len(d.State) > MaxState:
 		return fmt.Errorf("the state is larger than %d KiB: store large data as a blob or outside Windrow", MaxState>>10)
 	case hasRecord && (d.Replace || d.State != nil), // only DEFER has these
-		!hasRecord && (d.Any || d.Restartable || d.Cancelled || d.Signals != nil): // only WAIT has these
+		!hasRecord && (d.Any || d.Restartable || d.Cancelled || d.Signals != nil || d.Cancel != "" || d.Send != nil): // only WAIT has these
 		return errors.New("the wait mixes the arguments of DEFER and WAIT")
 	}
 	for _, name := range d.Signals {
@@ -125,7 +140,13 @@ func (d *Deferral) Check(hasRecord bool) error {
 			return err
 		}
 	}
-	return nil
+	if d.Send == nil {
+		return nil
+	}
+	if len(d.Send.Value) > MaxState {
+		return fmt.Errorf("the signal is larger than %d KiB: send a reference to large data", MaxState>>10)
+	}
+	return abi.CheckSignal(d.Send.Name)
 }
 
 // MaxSignals is the maximum number of signals that a task can wait for.

@@ -10,9 +10,9 @@ const (
 	MaxTail     = 4 << 10
 	MaxChunk    = 64 << 10
 	MaxProgress = 64 << 10
-	// MaxRequests limits the child runs and the deferral of an attempt, as
-	// JSON.
-	MaxRequests = 256 << 10
+	// MaxRequests limits the deferral and the changes of the state of an attempt, and MaxChildBytes its child runs, as JSON.
+	MaxRequests   = 256 << 10
+	MaxChildBytes = 64 << 20
 	// MaxFrameMessages is the maximum number of messages in a frame.
 	MaxFrameMessages = 4096
 )
@@ -223,7 +223,7 @@ func decodeResult(d *decoder) Result {
 	r.Message = d.bytes("message", MaxMessage)
 	r.Trace = d.bytes("trace", MaxTrace)
 	r.Tail = d.bytes("log tail", MaxTail)
-	r.Requests = d.bytes("asks", MaxRequests)
+	r.Requests = d.bytes("asks", MaxRequests+MaxChildBytes)
 	r.Record = d.bytes("record", MaxRecord)
 	r.Output = d.bytes("output", MaxFrame)
 	return r

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -35,8 +36,10 @@ type layout struct {
 	_       uint32
 	memory  atomic.Int64  // child: memory of the guest in bytes, as in Result.Memory
 	logged  atomic.Int64  // child: number of bytes passed to AppendLog since ClearLog
-	_       [3]uint64     // puts the parent's field on a separate cache line
+	cleans  atomic.Uint64 // child: number of the last attempt that has acknowledged a cancellation
+	_       [2]uint64     // puts the parent's field on a separate cache line
 	recall  atomic.Uint64 // parent: attempts up to this number must not start
+	cancel  atomic.Uint64 // parent: number of the last attempt that was cancelled
 	resets  atomic.Uint32 // parent: bit n-1 is set if stream n of the running attempt was reset
 }
 
@@ -84,6 +87,21 @@ func (p *StatusPage) Begun() (seq uint64, at int64) {
 	}
 	return seq, at
 }
+
+// CancelGrace is the time that running code has to end or wait after it was cancelled.
+const CancelGrace = 5 * time.Second
+
+// Cancel asks an attempt to clean up and end. Only the parent calls it.
+func (p *StatusPage) Cancel(seq uint64) { p.at.cancel.Store(seq) }
+
+// Cancelled reports whether an attempt was cancelled.
+func (p *StatusPage) Cancelled(seq uint64) bool { return p.at.cancel.Load() == seq }
+
+// BeginCleanup records that an attempt has acknowledged its cancellation. Only the child calls it.
+func (p *StatusPage) BeginCleanup(seq uint64) { p.at.cleans.Store(seq) }
+
+// CleansUp reports whether an attempt has acknowledged its cancellation.
+func (p *StatusPage) CleansUp(seq uint64) bool { return p.at.cleans.Load() == seq }
 
 // SetWaiting records whether the guest sleeps. Only the child calls it.
 func (p *StatusPage) SetWaiting(on bool) {

@@ -16,12 +16,13 @@ import (
 
 // job is an attempt inside the host. The loop owns it.
 type job struct {
-	a        *Attempt
-	done     func(Result)
-	describe bool
-	extended bool  // a has a longer record than the caller gave
-	since    int64 // time of submission
-	needs    int64 // memory to reserve after a lack of it has ended the job, in bytes
+	a         *Attempt
+	done      func(Result)
+	describe  bool
+	extended  bool  // a has a longer record than the caller gave
+	since     int64 // time of submission
+	graceEnds int64 // time at which a cancelled job is killed, or 0
+	needs     int64 // memory to reserve after a lack of it has ended the job, in bytes
 }
 
 // child is a child process that runs attempts. The loop owns all fields except
@@ -32,6 +33,7 @@ type child struct {
 	language *language // nil unless the module is a script
 	code     *Code     // the same
 	memory   int64     // highest memory limit of its attempts, in bytes
+	kept     keptChildren
 
 	ready    bool
 	started  int64 // time of its start

@@ -34,7 +34,12 @@ func (e exitEvent) apply(l *loop) {
 			if seq == begun {
 				c.saveLog(j, seq)
 			}
-			l.failBegun(j, e.usage(seq), min(max(at, c.started), l.now), errType, reason)
+			r := l.killedResult(j, e.usage(seq), min(max(at, c.started), l.now), errType, reason)
+			r.Outcome.Children = c.kept.of(seq, j.a, r.Outcome.Started)
+			if j.graceEnds != 0 && c.page.CleansUp(seq) {
+				r.Outcome.Interruption = queue.ErrRevoked
+			}
+			l.finish(j, r)
 		case seq <= begun && j.a.AtMostOnce:
 			l.fail(j, true, errCrashed, "a sandbox was lost with the attempt's result")
 		default:
@@ -72,9 +77,9 @@ func (c *child) saveLog(j *job, seq uint64) {
 	c.logOf(seq).end(j.a, &frame.LogEnd{Missing: before + cut, Data: end[cut:]})
 }
 
-// failBegun ends the attempt that a child was running when it died. It limits
+// killedResult describes the attempt that a child was running when it died. It limits
 // the reported usage to plausible values.
-func (l *loop) failBegun(j *job, used queue.Usage, at int64, errType, reason string) {
+func (l *loop) killedResult(j *job, used queue.Usage, at int64, errType, reason string) Result {
 	r := Result{Began: true}
 	now := time.Now().UnixNano()
 	wall := l.now - at
@@ -85,7 +90,7 @@ func (l *loop) failBegun(j *job, used queue.Usage, at int64, errType, reason str
 		},
 		Started: now - wall, Finished: now,
 	}
-	l.finish(j, r)
+	return r
 }
 
 // requeueOrFail decides what happens to the jobs that a dead child had not started.

@@ -368,6 +368,9 @@ func (h *Host) KillAll(errType string) {
 // Drop hands back the waiting attempts with this id. Running ones continue.
 func (h *Host) Drop(id queue.ID) { h.post(dropEvent{id}) }
 
+// Interrupt works like Drop, but also cancels a running attempt. It is killed unless it ends or waits within frame.CancelGrace.
+func (h *Host) Interrupt(id queue.ID) { h.post(interruptEvent{id}) }
+
 // TakeBack hands back all waiting attempts that were submitted longer than
 // olderThan ago.
 func (h *Host) TakeBack(olderThan time.Duration) {

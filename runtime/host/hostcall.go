@@ -26,6 +26,11 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 		}
 		return true
 	}
+	if q.Op == frame.OpKeepChildren {
+		c.reply = &frame.HostCallReply{Seq: q.Seq}
+		l.sendReply(c)
+		return c.kept.add(q.Seq, q.Data)
+	}
 	if q.Op == frame.OpExtendRecord && !j.extended { // if the job runs again here, it must find its marks
 		longer := *j.a
 		longer.Record = slices.Concat(longer.Record, frame.DecodeRecordExtension(q.Data).Parts)

@@ -303,6 +303,24 @@ func (e dropEvent) apply(l *loop) {
 	l.withdraw(func(a *Attempt) bool { return a.ID == e.id }, l.handBack)
 }
 
+// interruptEvent cancels an attempt.
+type interruptEvent struct{ id queue.ID }
+
+func (e interruptEvent) apply(l *loop) {
+	for _, c := range l.withdraw(func(a *Attempt) bool { return a.ID == e.id }, l.handBack) {
+		for i, j := range c.sent {
+			if j == nil || j.a.ID != e.id || j.graceEnds != 0 {
+				continue
+			}
+			c.page.Cancel(c.first + uint64(i))
+			j.graceEnds = l.now
+			if j.a.Module.Kind != KindCommand { // a command has no way to find out
+				j.graceEnds += int64(frame.CancelGrace)
+			}
+		}
+	}
+}
+
 // withdraw ends the waiting jobs that match. It returns the children that had a
 // matching job, running or not.
 func (l *loop) withdraw(match func(*Attempt) bool, end func(*job)) (had []*child) {

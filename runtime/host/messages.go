@@ -85,6 +85,7 @@ func (l *loop) result(c *child, r *frame.Result, cl *claim) bool {
 		return false
 	}
 	c.endStreams()
+	c.kept = keptChildren{}
 	j := c.sent[0]
 	c.sent = c.sent[1:]
 	c.first++

@@ -63,19 +63,20 @@ func resultOrError(a *Attempt, r *frame.Result) queue.Outcome {
 	if len(r.Output)+len(r.Record) > frame.SoftFrame/2 {
 		o.Log = bytes.Clone(o.Log) // a copy, because the slice would keep the whole frame in memory
 	}
-	if r.Exit != frame.ExitOK {
-		o.Error, o.Record = failure(a, r), recordOf(r)
-		return o
-	}
 	if len(r.Requests) > 0 {
 		if err := readRequests(r.Requests, len(r.Record) > 0, oldestChild(a, r.Started), &o); err != nil {
-			o.Error = &queue.Error{Type: queue.ErrInvalidOutput, Message: "invalid request of the attempt: " + err.Error()}
+			o.Error = &queue.Error{Type: queue.ErrInvalidOutput, Message: fmt.Sprintf("invalid request of the attempt: %.1000s", err)}
 			return o
 		}
 	}
+	if r.Exit != frame.ExitOK {
+		o.Fail(failure(a, r))
+		o.Record = recordOf(r)
+		return o
+	}
 	result, err := render(a.Output, r.Output, a.maxOutput())
 	if err != nil {
-		o.Children, o.Defer, o.State = nil, nil, nil
+		o.Defer, o.State = nil, nil
 	}
 	if errors.Is(err, errLong) {
 		o.Error = tooLong(a)

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -30,6 +32,12 @@ func readRequests(b []byte, hasRecord bool, since int64, o *queue.Outcome) error
 	if !json.Valid(b) || !utf8.Valid(b) {
 		return fmt.Errorf("the canvases are not valid JSON")
 	}
+	if len(asks.Children) > queue.MaxChildren || len(asks.State) > frame.MaxRequests {
+		return errors.New("too many children, or too much state")
+	}
+	if !slices.Contains([]string{"", queue.ErrRevoked, queue.ErrTimeout}, asks.Interruption) {
+		return errors.New("unknown cause of a cancellation")
+	}
 	if asks.Defer != nil {
 		if err := asks.Defer.Check(hasRecord); err != nil {
 			return err
@@ -44,6 +52,7 @@ func readRequests(b []byte, hasRecord bool, since int64, o *queue.Outcome) error
 		return err
 	}
 	o.Children, o.Defer, o.State = children, wait, state
+	o.Interruption = asks.Interruption
 	return nil
 }
 
@@ -72,7 +81,7 @@ func readRuns(asks *frame.Requests, since, started int64) ([]queue.ChildRun, *qu
 	for i, c := range asks.Children {
 		id, err := queue.ParseID(c.ID)
 		if err != nil || !freshRun(id, since, started) || made[id] {
-			return nil, nil, fmt.Errorf("run %d has an invalid id %q: use a new UUID", i, c.ID)
+			return nil, nil, fmt.Errorf("run %d has an invalid id %.64q: use a new UUID", i, c.ID)
 		}
 		if len(c.Canvas) == 0 || c.Canvas[0] != '{' {
 			return nil, nil, fmt.Errorf("run %d has no canvas", i)
@@ -96,11 +105,52 @@ func readWait(w *frame.Deferral) (*queue.Deferral, error) {
 	for _, s := range w.Wait {
 		id, err := queue.ParseID(s)
 		if err != nil || id.IsZero() || id != id.Run() {
-			return nil, fmt.Errorf("the task waits for %q, which is not a run", s)
+			return nil, fmt.Errorf("the task waits for %.64q, which is not a run", s)
 		}
 		d.Wait = append(d.Wait, id)
 	}
-	return d, nil
+	var err error
+	if w.Cancel != "" {
+		d.CancelRun, err = queue.ParseID(w.Cancel)
+	}
+	if s := w.Send; s != nil && err == nil {
+		d.Send = &queue.Signal{Name: s.Name, Value: s.Value}
+		d.Send.To, err = queue.ParseID(s.To)
+	}
+	return d, err
+}
+
+// keptChildren holds the children that the running attempt of a sandbox had requested at its last commit.
+type keptChildren struct {
+	seq  uint64
+	text []byte // see frame.OpKeepChildren
+}
+
+// add appends a piece, and reports whether the list is within its limit.
+func (k *keptChildren) add(seq uint64, piece []byte) bool {
+	if k.seq != seq {
+		*k = keptChildren{seq: seq, text: []byte{'['}}
+	}
+	k.text = append(k.text, piece...)
+	return len(k.text) <= frame.MaxChildBytes
+}
+
+// of returns the children of a killed attempt. The text can end in the middle of one, whose commit has not begun.
+func (k *keptChildren) of(seq uint64, a *Attempt, started int64) []queue.ChildRun {
+	d := json.NewDecoder(bytes.NewReader(k.text))
+	if _, err := d.Token(); err != nil || k.seq != seq {
+		return nil
+	}
+	var asks frame.Requests
+	for len(asks.Children) < queue.MaxChildren {
+		var c frame.ChildRun
+		if d.Decode(&c) != nil || !utf8.Valid(c.Canvas) {
+			break
+		}
+		asks.Children = append(asks.Children, c)
+	}
+	children, _, _ := readRuns(&asks, oldestChild(a, started), started) // only a hostile sandbox sends invalid ones
+	return children
 }
 
 // freshRun reports whether an id can belong to a run that was created during

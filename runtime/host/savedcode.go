@@ -43,7 +43,7 @@ func (c *compiler) openSaved(ctx context.Context, s *savedCode, r *ready) (err e
 	if found == nil || found.cache != c.cache || found.namespace != r.lease.namespace || !c.openFound(s, found, r) {
 		found = &foundCode{cache: c.cache, namespace: r.lease.namespace}
 		if found.wasm, err = c.savedWasm(ctx, s, r.lease); err != nil {
-			return fmt.Errorf("prepare the language runtime of a waiting function: %w", err)
+			return fmt.Errorf("prepare the language runtime of a durable function: %w", err)
 		}
 		if r.base, err = c.savedImage(ctx, s.sealed, &s.Base, "", r.lease); err != nil {
 			return err
@@ -219,7 +219,7 @@ func (c *compiler) savedImage(ctx context.Context, p pieces, s *savedImage, base
 		})
 	})
 	if err != nil {
-		return nil, fmt.Errorf("fetch the image of a waiting function: %w", err)
+		return nil, fmt.Errorf("fetch the image of a durable function: %w", err)
 	}
 	return c.openImage(s, dir, base)
 }

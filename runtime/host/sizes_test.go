@@ -16,7 +16,8 @@ func TestSizes(t *testing.T) {
 		min, max int
 	}{
 		{"the tail of a log", frame.MaxTail, queue.LogTail},
-		{"canvases and state", frame.MaxRequests, queue.MaxRequests},
+		{"deferral and state", frame.MaxRequests, queue.MaxRequests},
+		{"canvases", frame.MaxChildBytes, queue.MaxChildBytes},
 		{"the state of a deferral", frame.MaxState, queue.MaxInline},
 		{"an error", longer*(frame.MaxMessage+frame.MaxTrace) + 300, queue.MaxError},
 	} {

@@ -1,10 +1,12 @@
 package host
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
 )
 
 const (
@@ -118,6 +120,10 @@ func (l *loop) lookAtHead(c *child, j *job) {
 		l.killFor(c, c.began, queue.ErrTimeout, tooLate(j.a))
 		return
 	}
+	if j != nil && !ended && j.graceEnds != 0 && l.now >= j.graceEnds {
+		l.endGrace(c)
+		return
+	}
 	if j != nil && !ended && j.a.CPUTimeout > 0 && ran >= j.a.CPUTimeout && c.exceedsCPU(j.a) {
 		l.killFor(c, c.began, queue.ErrCPUTimeout, tooMuchCPU(j.a))
 		return
@@ -138,6 +144,16 @@ func (l *loop) lookAtHead(c *child, j *job) {
 	if c.resident > c.memory+mapSlack {
 		l.kill(c, errOutOfMemory, "the sandbox exceeded its memory limit: raise it with the option memory")
 	}
+}
+
+// endGrace kills a cancelled attempt. If that cuts its clean-up short, people must see a failure.
+func (l *loop) endGrace(c *child) {
+	if !c.page.CleansUp(c.began) {
+		l.killFor(c, c.began, queue.ErrRevoked, "the attempt was cancelled")
+		return
+	}
+	reason := fmt.Sprintf("the task was cancelled, and its clean-up took longer than %s: begin a long clean-up with sleep(0)", frame.CancelGrace)
+	l.killFor(c, c.began, queue.ErrTimeout, reason)
 }
 
 // exceedsCPU reports whether the child should have ended its attempt because of

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -23,9 +24,10 @@ type externalState struct {
 	// Reads has the keys and versions that it has read of the key-value state.
 	Reads []queue.StateChange `json:"reads,omitempty"`
 	// Only a marker has the others. At a wait, the cluster accepts children and changes.
-	Children []byte              `json:"children,omitempty"`
-	Changes  []queue.StateChange `json:"changes,omitempty"`
-	Checksum int64               `json:"checksum,omitempty"`
+	Children   []byte              `json:"children,omitempty"`
+	ChildCount int                 `json:"child_count,omitempty"`
+	Changes    []queue.StateChange `json:"changes,omitempty"`
+	Checksum   int64               `json:"checksum,omitempty"`
 }
 
 // externalStateAtWait returns that state at a wait, or nil if there is none.
@@ -50,7 +52,8 @@ func restoreExternalState(r *runner, b []byte) (checksum int64, err error) {
 		}
 		s.Conn = &streamConn{r: r, n: n}
 	}
-	r.streams.sessions, r.host.requests.children = o.Sessions, o.Children
+	r.streams.sessions = o.Sessions
+	r.host.requests.children, r.host.requests.count = o.Children, o.ChildCount
 	return o.Checksum, r.host.requests.state.restore(o.Reads, o.Changes)
 }
 
@@ -107,7 +110,22 @@ func (m *commitMarkers) begin(from *record.Continuation) (err error) {
 	if state != nil {
 		m.checksum, err = restoreExternalState(r, state)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return m.keepChildren()
+}
+
+// keepChildren passes the children so far to the parent. They belong to a commit, and so must outlast a kill of this process.
+func (m *commitMarkers) keepChildren() error {
+	requests := &m.r.host.requests
+	for piece := range slices.Chunk(requests.children[requests.kept:], frame.MaxHostCall) {
+		if _, err := m.r.askQuietly(&frame.HostCall{Op: frame.OpKeepChildren, Data: piece}); err != nil {
+			return err
+		}
+		requests.kept += len(piece)
+	}
+	return nil
 }
 
 // replayed follows a host call of the log that has succeeded.
@@ -170,13 +188,17 @@ func (m *commitMarkers) Progress() ([]byte, error) {
 	case !c.log.Complete():
 		return nil, fmt.Errorf("a task can receive %d MiB between a wait and a commit: call sleep(0) before the transaction", record.MaxLog>>20)
 	}
+	if err := m.keepChildren(); err != nil {
+		return nil, err
+	}
 	requests := &r.host.requests
 	o := externalState{
-		Sessions: map[uint32]*session.Session{},
-		Reads:    requests.state.versions(true),
-		Children: requests.children,
-		Changes:  requests.state.list,
-		Checksum: c.state.read(r, c.mod, 0),
+		Sessions:   map[uint32]*session.Session{},
+		Reads:      requests.state.versions(true),
+		Children:   requests.children,
+		ChildCount: requests.count,
+		Changes:    requests.state.list,
+		Checksum:   c.state.read(r, c.mod, 0),
 	}
 	for n, s := range r.streams.sessions { // order: none
 		o.Sessions[n] = s.AtCommit()

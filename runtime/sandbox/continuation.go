@@ -187,6 +187,9 @@ func (c *continuation) call(op int32, arg []byte) uint64 {
 		c.markers.release()
 	}
 	c.markers.stopAtOutage()
+	if op == abi.OpCancelled && len(arg) > 0 && a.Code == 0 {
+		r.host.cancellation.acknowledge(string(arg))
+	}
 	if r.attempt.Inspect && (a.Code == abi.CodeSoft || op == abi.OpRemaining && string(a.Data) == "0") {
 		r.host.toldSoft = true
 	}
@@ -289,6 +292,7 @@ func (c *continuation) logWait() (sum, began int64) {
 func (c *continuation) continueAfterWait(compare bool) {
 	r := c.r
 	c.waits++
+	r.host.cancellation.acknowledged = "" // the cluster has known of it since this wait
 	if sum, began := c.logWait(); !c.log.Replaying() {
 		if compare && sum != c.state.read(r, c.mod, 0) {
 			panic(record.Diverged("its memory is not the same as before the wait"))
@@ -338,7 +342,6 @@ func (c *continuation) finish(res *frame.Result) {
 		res.Exit = frame.ExitDiverged
 		res.Message = []byte("it has ended earlier than before")
 		res.Output = nil
-		res.Requests = nil
 		return
 	}
 	if c.r.attempt.Inspect || res.Exit == frame.ExitOK && !waits {
@@ -355,6 +358,6 @@ func (c *continuation) finish(res *frame.Result) {
 		}
 	}
 	if waits && res.Record == nil {
-		res.Exit, res.Message, res.Requests = frame.ExitFail, []byte(errCannotWait), nil
+		res.Exit, res.Message = frame.ExitFail, []byte(errCannotWait)
 	}
 }

@@ -24,6 +24,8 @@ type hostState struct {
 	toldSoft bool   // the guest knows that the soft time limit has passed
 	exitCode int32  // of a command that has succeeded
 	requests sideRequests
+
+	cancellation cancellation
 }
 
 // hostCall implements windrow.call(op, ptr, len) -> i64.
@@ -79,6 +81,8 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		return r.stream(op, arg)
 	case abi.OpPoll:
 		return r.pollStreams(arg)
+	case abi.OpCancelled:
+		return r.cancelled(arg)
 	case abi.OpGet:
 		return r.readState(arg)
 	case abi.OpCommit:
@@ -108,7 +112,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 }
 
 // conclude stores the result, or a request for a child run, a deferral or a change of the
-// state. These only count if the attempt succeeds. After the soft time limit, the result is
+// state. Only child runs count if the attempt fails. After the soft time limit, the result is
 // still accepted. The first other request is refused if the guest does not know
 // of the limit yet. It can then finish with a deferral or a child run.
 func (r *runner) conclude(op int32, arg []byte) uint64 {
@@ -122,7 +126,7 @@ func (r *runner) conclude(op int32, arg []byte) uint64 {
 		return r.refuse(abi.CodeMoment, errNoTask)
 	case !r.host.toldSoft && r.softPassed():
 		return r.refuse(abi.CodeSoft, "the soft timeout has passed: finish now. You can still request what must run next")
-	case len(arg) > frame.MaxRequests:
+	case len(arg) > frame.MaxRequests && op != abi.OpSpawn && op != abi.OpReplace:
 		return r.refuse(abi.CodeSize, errAsks.Error())
 	}
 	var id string
@@ -140,7 +144,7 @@ func (r *runner) conclude(op int32, arg []byte) uint64 {
 		err = r.host.requests.state.change(arg)
 	}
 	switch {
-	case errors.Is(err, errAsks), errors.Is(err, errStateSize):
+	case errors.Is(err, errAsks), errors.Is(err, errChildren), errors.Is(err, errStateSize):
 		return r.refuse(abi.CodeSize, err.Error())
 	case err != nil:
 		return r.refuse(abi.CodeArgument, err.Error())

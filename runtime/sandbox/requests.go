@@ -18,25 +18,36 @@ import (
 // sideRequests contains what an attempt has requested beside its result.
 type sideRequests struct {
 	children []byte // objects separated by commas
+	count    int    // of the children
+	kept     int    // bytes of children that the parent has
 	wait     []byte // deferral; nil if there is none
 	state    stateChanges
 }
 
-// bytesLeft returns how many bytes are left for further requests.
+// bytesLeft returns how many bytes are left for the deferral and the state.
 func (a *sideRequests) bytesLeft() int {
-	return frame.MaxRequests - requestsOverhead - len(a.children) - len(a.wait) - a.state.size
+	return frame.MaxRequests - requestsOverhead - len(a.wait) - a.state.size
 }
 
 // requestsOverhead is the size in bytes of the JSON around the parts of frame.Requests.
-const requestsOverhead = 64
+const requestsOverhead = 96
 
 // errAsks reports that the requests of one attempt exceed their limit.
 var errAsks = fmt.Errorf(
-	"an attempt can request at most %d KiB of canvases and state in total: pass large values as blobs, or request less", frame.MaxRequests>>10)
+	"an attempt can request at most %d KiB of waits and state in total: pass large values as blobs, or request less", frame.MaxRequests>>10)
+
+var errChildren = fmt.Errorf("a task can start at most %d children with %d MiB in total between two waits: call sleep(0) in between, or start a group",
+	queue.MaxChildren, frame.MaxChildBytes>>20)
+
+// childOverhead is the size in bytes of the JSON around a canvas.
+const childOverhead = 64
 
 // spawn adds a child run. It creates the id here, because the guest needs it
 // immediately.
 func (a *sideRequests) spawn(canvas []byte) (id string, err error) {
+	if a.count >= queue.MaxChildren || len(a.children)+len(canvas)+childOverhead > frame.MaxChildBytes {
+		return "", errChildren
+	}
 	if err := isCanvas(canvas); err != nil {
 		return "", err
 	}
@@ -46,11 +57,8 @@ func (a *sideRequests) spawn(canvas []byte) (id string, err error) {
 		b = append(b, ',')
 	}
 	b = append(append(append(b, `{"id":"`...), id...), `","canvas":`...)
-	b = append(append(b, canvas...), '}')
-	if len(b)-len(a.children) > a.bytesLeft() {
-		return "", errAsks
-	}
-	a.children = b
+	a.children = append(append(b, canvas...), '}')
+	a.count++
 	return id, nil
 }
 
@@ -85,11 +93,22 @@ func (a *sideRequests) waitFor(arg []byte) error {
 		After       json.RawMessage `json:"after"`
 		Cancelled   bool            `json:"cancelled"`
 		Restartable bool            `json:"restartable"`
+		Cancel      queue.ID        `json:"cancel"`
+		Send        *frame.Signal   `json:"send"`
 	}
 	if err := decodeStrictly(arg, &asked); err != nil {
-		return fmt.Errorf(`WAIT accepts {"runs": [RUN ID, …], "any": BOOL, "signals": [NAME, …], "after": DURATION, "cancelled": BOOL}: %w`, err)
+		return fmt.Errorf(`WAIT accepts {"runs": [RUN ID, …], "any": BOOL, "signals": [NAME, …], "after": DURATION, "cancelled": BOOL, `+
+			`"cancel": RUN ID, "send": {"to": ID, "name": NAME, "value": ANY}}: %w`, err)
 	}
-	w := &frame.Deferral{Any: asked.Any, Signals: asked.Signals, Cancelled: asked.Cancelled, Restartable: asked.Restartable}
+	w := &frame.Deferral{Any: asked.Any, Signals: asked.Signals, Cancelled: asked.Cancelled, Restartable: asked.Restartable, Send: asked.Send}
+	if !asked.Cancel.IsZero() {
+		w.Cancel = asked.Cancel.String()
+	}
+	if w.Send != nil {
+		if _, err := queue.ParseID(w.Send.To); err != nil {
+			return fmt.Errorf("cannot send a signal to %.64q: use the id that Windrow has given to the task", w.Send.To)
+		}
+	}
 	return a.addDeferral(w, asked.Runs, asked.After, true)
 }
 
@@ -129,6 +148,7 @@ func (a *sideRequests) replace(canvas []byte) (id string, err error) {
 	}
 	if err = a.keepWait(&frame.Deferral{Wait: []string{id}, Replace: true}); err != nil {
 		a.children = before
+		a.count--
 	}
 	return id, err
 }
@@ -173,9 +193,23 @@ func runID(now time.Time) queue.ID {
 	return queue.NewRunID(stamp, binary.BigEndian.Uint64(b[:8]))
 }
 
+// addTo adds the requests to the result of an attempt. After a failure, only its children start.
+func (a *sideRequests) addTo(res *frame.Result, interruption string) {
+	if res.Size()+len(a.children)+frame.MaxRequests > frame.MaxFrame {
+		res.Output, res.Record = nil, nil
+		if res.Exit == frame.ExitOK {
+			res.Exit = frame.ExitOutput
+		}
+	}
+	if res.Exit != frame.ExitOK {
+		a.wait, a.state = nil, stateChanges{}
+	}
+	res.Requests = a.text(interruption)
+}
+
 // text returns all requests as JSON, or nil if there are none.
-func (a *sideRequests) text() []byte {
-	if a.children == nil && a.wait == nil && len(a.state.list) == 0 {
+func (a *sideRequests) text(interruption string) []byte {
+	if a.children == nil && a.wait == nil && len(a.state.list) == 0 && interruption == "" {
 		return nil
 	}
 	b := make([]byte, 0, len(a.children)+len(a.wait)+a.state.size+requestsOverhead)
@@ -186,6 +220,9 @@ func (a *sideRequests) text() []byte {
 	}
 	if len(a.state.list) > 0 {
 		b = append(append(b, `,"state":`...), a.state.text()...)
+	}
+	if interruption != "" {
+		b = strconv.AppendQuote(append(b, `,"interruption":`...), interruption)
 	}
 	return append(b, '}')
 }

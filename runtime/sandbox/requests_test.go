@@ -24,30 +24,30 @@ func TestRunID(t *testing.T) {
 	}
 }
 
-// TestAsksBound verifies that all requests of an attempt together are limited,
+// TestAsksBound verifies that the children of an attempt are limited,
 // and that refused ones have no effect.
 func TestAsksBound(t *testing.T) {
 	var a sideRequests
-	canvas := []byte(`{"task":"m.t","input":"` + strings.Repeat("x", 60<<10) + `"}`)
-	for n := range 4 {
+	canvas := []byte(`{"task":"m.t"}`)
+	for n := range queue.MaxChildren {
 		if _, err := a.spawn(canvas); err != nil {
 			t.Fatalf("canvas %d: %v", n, err)
 		}
 	}
-	before := string(a.text())
-	if _, err := a.spawn(canvas); !errors.Is(err, errAsks) {
-		t.Errorf("a fifth: %v", err)
+	before := string(a.text(""))
+	if _, err := a.spawn(canvas); !errors.Is(err, errChildren) {
+		t.Errorf("one more: %v", err)
 	}
-	if err := a.pause([]byte(`{"after":1,"state":"` + strings.Repeat("x", 50<<10) + `"}`)); !errors.Is(err, errAsks) {
-		t.Errorf("a large state: %v", err)
+	if _, err := new(sideRequests).spawn(make([]byte, frame.MaxChildBytes)); !errors.Is(err, errChildren) {
+		t.Errorf("a large one: %v", err)
 	}
-	if _, err := a.replace(canvas); !errors.Is(err, errAsks) {
+	if _, err := a.replace(canvas); !errors.Is(err, errChildren) {
 		t.Errorf("a replacement: %v", err)
 	}
-	if after := string(a.text()); after != before || len(after) > frame.MaxRequests {
+	if after := string(a.text("")); after != before {
 		t.Errorf("%d bytes became %d", len(before), len(after))
 	}
-	if err := a.pause([]byte(`{"after":"1m"}`)); err != nil || !strings.HasSuffix(string(a.text()), `],"defer":{"after":60000000000}}`) {
+	if err := a.pause([]byte(`{"after":"1m"}`)); err != nil || !strings.HasSuffix(string(a.text("")), `],"defer":{"after":60000000000}}`) {
 		t.Errorf("%v", err)
 	}
 }
@@ -89,7 +89,7 @@ func FuzzAsked(f *testing.F) {
 		var a sideRequests
 		_, _ = a.spawn(canvas)
 		_ = a.pause(pause)
-		if b := a.text(); b != nil && (!jsonText(b) || len(b) > frame.MaxRequests) {
+		if b := a.text(""); b != nil && (!jsonText(b) || len(b) > frame.MaxRequests) {
 			t.Fatalf("%s", b)
 		}
 	})

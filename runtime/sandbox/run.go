@@ -161,7 +161,7 @@ func (r *runner) begin(a *frame.Attempt) {
 		to = r
 	}
 	r.log.reset(a.MaxLog, to)
-	r.host = hostState{}
+	r.host = hostState{cancellation: newCancellation(r.page, a, r.began)}
 	r.files.reset(r.began)
 	r.descriptors.reset(&r.stdin, &r.stdout, &r.log)
 	if r.reactor || a.Describe {
@@ -218,7 +218,11 @@ func (r *runner) make(res *frame.Result) {
 	if !r.reactor && res.Exit != frame.ExitOK && res.Exit != frame.ExitOutput { // a failed command keeps its stdout
 		res.Output = r.stdout.b
 	}
+	if r.host.cancellation.timedOut(res) && !r.continuation.ends {
+		res.Exit, res.Output = frame.ExitTimeout, nil
+	}
 	r.continuation.finish(res)
+	r.host.requests.addTo(res, r.host.cancellation.acknowledged)
 }
 
 // errRegion is the error of an attempt whose memory cannot be reserved.
@@ -236,7 +240,7 @@ func (r *runner) instance() (api.Module, error) {
 			}
 		}
 		if !r.continuation.fits() {
-			r.image.unused = 0 // the image was useful, but a waiting function needs its own
+			r.image.unused = 0 // the image was useful, but a durable function needs its own
 		}
 		_ = r.close(mod) // nothing of it is used again
 	}
@@ -482,7 +486,6 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 	case r.ranOutOfMemory(res):
 		res.Exit, res.Message = frame.ExitMemory, []byte(r.files.exceeded)
 	case res.Exit == frame.ExitOK:
-		res.Requests = r.host.requests.text()
 		if r.host.requests.wait == nil {
 			res.Output = r.stdout.b
 		}

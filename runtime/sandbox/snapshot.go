@@ -117,7 +117,7 @@ func (*instanceState) restore(r *runner, mod api.Module, from *record.Continuati
 			g.Set(values[i])
 		}
 		if _, ok := mod.Memory().Grow(uint32((size - uint64(r.memory.size)) / wasmPage)); !ok {
-			return nil, errors.New("the memory of the waiting function does not fit")
+			return nil, errors.New("the memory of the durable function does not fit")
 		}
 		return r.memory.region.bytes[:r.memory.size], nil
 	})

@@ -196,13 +196,19 @@ func (r *runner) receive(n uint32, arg []byte) uint64 {
 // poll waits for streams. The argument contains the milliseconds to wait, and the
 // numbers of the streams.
 func (r *runner) pollStreams(arg []byte) uint64 {
-	if len(arg) < 4 || len(arg)%4 != 0 || len(arg) > 4+2*4*abi.MaxStreams {
+	if len(arg) < 4 || len(arg)%4 != 0 || len(arg) > 8+2*4*abi.MaxStreams {
 		return r.refuse(abi.CodeArgument, "POLL accepts the milliseconds to wait, and the numbers of streams")
 	}
 	wait := int32(binary.LittleEndian.Uint32(arg))
 	list, ready := make([]unix.PollFd, 0, len(arg)/4), make([]byte, len(arg)/4-1)
+	cancelAt := -1
 	for arg = arg[4:]; len(arg) > 0; arg = arg[4:] {
 		n, events := binary.LittleEndian.Uint32(arg), int16(unix.POLLIN)
+		if n == abi.PollCancelled {
+			cancelAt = len(list)
+			list = append(list, unix.PollFd{Fd: -1})
+			continue
+		}
 		if n&abi.PollSend != 0 {
 			n, events = n&^abi.PollSend, unix.POLLOUT
 		}
@@ -216,7 +222,11 @@ func (r *runner) pollStreams(arg []byte) uint64 {
 		}
 		list = append(list, unix.PollFd{Fd: int32(cmp.Or(file, -1)), Events: events})
 	}
-	r.await(list, wait)
+	if cancelAt < 0 {
+		r.await(list, wait)
+	} else if r.awaitOrCancel(list, wait) {
+		ready[cancelAt] = 1
+	}
 	for i := range list {
 		if list[i].Revents != 0 {
 			ready[i] = 1

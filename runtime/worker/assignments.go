@@ -120,11 +120,13 @@ func (w *Worker) submit(j *job, made *host.Attempt) {
 	w.cfg.Host.Submit(made, func(r host.Result) { w.done(j, &r) })
 	w.mu.Lock()
 	j.submitted = true
-	why, dropped := j.kill, j.dropped
+	why, dropped, interrupted := j.kill, j.dropped, j.interrupted
 	w.mu.Unlock()
 	switch {
 	case why != "":
 		w.cfg.Host.Kill(j.id, why)
+	case interrupted:
+		w.cfg.Host.Interrupt(j.id)
 	case dropped:
 		w.cfg.Host.Drop(j.id)
 	}
@@ -146,7 +148,7 @@ func (w *Worker) able(j *job) {
 
 // kill drops jobs that have not begun, and stops running ones if the kill asks for it.
 func (w *Worker) kill(t *session, kills []workerproto.Kill) {
-	var stop, drop []queue.ID
+	var stop, interrupt, drop []queue.ID
 	w.mu.Lock()
 	for _, k := range kills {
 		j := t.jobs[k.Fence]
@@ -156,6 +158,11 @@ func (w *Worker) kill(t *session, kills []workerproto.Kill) {
 			j.dropped = true
 		case j.phase == handed && k.Terminate:
 			stop = j.stop(stop, queue.ErrRevoked)
+		case j.phase == handed && k.Interrupt:
+			j.dropped, j.interrupted = true, true
+			if j.submitted {
+				interrupt = append(interrupt, j.id)
+			}
 		case j.phase == handed:
 			j.dropped = true
 			if j.submitted {
@@ -166,6 +173,9 @@ func (w *Worker) kill(t *session, kills []workerproto.Kill) {
 	w.mu.Unlock()
 	for _, id := range stop {
 		w.cfg.Host.Kill(id, queue.ErrRevoked)
+	}
+	for _, id := range interrupt {
+		w.cfg.Host.Interrupt(id)
 	}
 	for _, id := range drop {
 		w.cfg.Host.Drop(id)
@@ -235,7 +245,8 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 	j.keepEnd(&r.Outcome)
 	j.outcome = &r.Outcome
 	isLarge := len(r.Outcome.Result) > queue.MaxInline || len(r.Outcome.Artifacts.StdoutData) > queue.MaxInlineStdout
-	if isLarge || j.longLog() || j.files != nil || r.Outcome.Record != nil {
+	hasManyChildren := queue.ChildrenSize(r.Outcome.Children) > queue.MaxInline
+	if isLarge || hasManyChildren || j.longLog() || j.files != nil || r.Outcome.Record != nil {
 		j.phase, j.release, j.storedAt = storing, r.Hold(), now
 		w.slow.Go(func() { w.store(j) })
 		return true

@@ -372,3 +372,6 @@ func playing(t *testing.T, test func(t *testing.T, p *play)) {
 		<-done
 	})
 }
+
+// Interrupt has no grace period here.
+func (s *stage) Interrupt(id queue.ID) { s.Kill(id, queue.ErrRevoked) }

@@ -95,6 +95,7 @@ func (j *job) removeSecrets(o *queue.Outcome) {
 	}
 	if what := dataWithSecret(secrets, o); what != "" {
 		o.Fail(&queue.Error{Type: queue.ErrInvalidOutput, Message: containsSecret(what)})
+		o.Children = slices.DeleteFunc(o.Children, func(c queue.ChildRun) bool { return secrets.Contains(c.Canvas) })
 	}
 }
 
@@ -111,6 +112,8 @@ func dataWithSecret(secrets *redact.Exact, o *queue.Outcome) string {
 		return "the state of the waiting task"
 	case o.Defer != nil && slices.ContainsFunc(o.Defer.Signals, func(name string) bool { return secrets.Contains([]byte(name)) }):
 		return "the name of a signal"
+	case o.Defer != nil && o.Defer.Send != nil && (secrets.Contains(o.Defer.Send.Value) || secrets.Contains([]byte(o.Defer.Send.Name))):
+		return "a signal"
 	}
 	return ""
 }

@@ -46,17 +46,18 @@ func (t *session) unreported() int { return len(t.out) + t.sending + t.late }
 
 // job is an assignment in this worker.
 type job struct {
-	session   *session
-	id        queue.ID
-	fence     queue.Fence
-	namespace string
-	continues bool // from a record
-	phase     phase
-	beganAt   int64  // in Unix nanoseconds, 0 if it has not begun
-	told      bool   // a heartbeat has reported that it has begun
-	dropped   bool   // hand it back instead of starting it
-	submitted bool   // the host has received it
-	kill      string // reason for the host to kill it
+	session     *session
+	id          queue.ID
+	fence       queue.Fence
+	namespace   string
+	continues   bool // from a record
+	phase       phase
+	beganAt     int64  // in Unix nanoseconds, 0 if it has not begun
+	told        bool   // a heartbeat has reported that it has begun
+	dropped     bool   // hand it back instead of starting it
+	submitted   bool   // the host has received it
+	interrupted bool   // the host must cancel it
+	kill        string // reason for the host to kill it
 	// outcome is the result to report, nil to hand the task back.
 	outcome    *queue.Outcome
 	blobs      []string

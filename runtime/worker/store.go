@@ -2,8 +2,10 @@ package worker
 
 import (
 	"context"
+	"fmt"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -26,7 +28,7 @@ func (w *Worker) store(j *job) {
 	defer j.release()
 	stop := context.AfterFunc(j.session.live, cancel)
 	defer stop()
-	if !w.storeFiles(ctx, j) || !w.storeStdout(ctx, j) || !w.storeResult(ctx, j) || !w.records.store(ctx, w.ctx, j) {
+	if !w.storeChildren(ctx, j) || !w.storeFiles(ctx, j) || !w.storeStdout(ctx, j) || !w.storeResult(ctx, j) || !w.records.store(ctx, w.ctx, j) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		j.phase, j.outcome, j.log = lost, nil, nil
@@ -37,6 +39,24 @@ func (w *Worker) store(j *job) {
 	defer w.mu.Unlock()
 	j.session.answer(j)
 	signal(w.work)
+}
+
+// storeChildren stores a long list of child runs as a blob. Only the leader reads it, so no task references it.
+// It returns false if ctx has ended.
+func (w *Worker) storeChildren(ctx context.Context, j *job) (ok bool) {
+	o := j.outcome
+	if queue.ChildrenSize(o.Children) <= queue.MaxInline {
+		return true
+	}
+	list := codec.Encode(&queue.ChildList{Children: o.Children})
+	o.Children = nil
+	if limit := w.cfg.MaxResult; limit > 0 && int64(len(list)) > limit {
+		o.Fail(&queue.Error{Type: queue.ErrOutputTooLarge,
+			Message: fmt.Sprintf("no child has started, because their calls have more than %d bytes in total: call sleep(0) in between", limit)})
+		return true
+	}
+	o.ChildrenBlob, ok = w.putWithRetries(ctx, j, list)
+	return ok
 }
 
 // storeResult stores a large result as a blob. It returns false if ctx has ended.

@@ -257,6 +257,7 @@ type Host interface {
 	Kill(id queue.ID, errType string)
 	// Drop hands back the attempts with this id that have not begun.
 	Drop(id queue.ID)
+	Interrupt(id queue.ID)
 	// TakeBack hands back all attempts that were submitted longer ago and have not
 	// begun.
 	TakeBack(olderThan time.Duration)

@@ -13,7 +13,7 @@ const (
 	OpLog       int32 = 3  // text for the attempt's log
 	OpProgress  int32 = 4  // JSON that describes the progress
 	OpRemaining int32 = 5  // returns the milliseconds until the soft time limit or the deadline, as a decimal number
-	OpSpawn     int32 = 6  // a canvas to run after the attempt has succeeded; returns the id of its run
+	OpSpawn     int32 = 6  // a canvas, or {workflow, params}, to run when the attempt waits or ends; returns the id of its run
 	OpDefer     int32 = 7  // {state, wait, after}: ends the attempt and defers the task, which continues in a new instance
 	OpReplace   int32 = 8  // a canvas whose result becomes the task's; returns the id of its run
 	OpKeep      int32 = 9  // JSON for the next attempts of the task; stored durably when the call returns
@@ -48,9 +48,19 @@ const (
 	OpSetVariable int32 = 37 // {name, value, description, if_absent}: stores a variable, or deletes it if there is no value
 	OpShared      int32 = 38 // a decimal number, counting from 0: returns the next piece of the files of the run and the call, or nothing at their end
 	OpShare       int32 = 39 // the next piece of the attempt's changes of the shared files, or of an output; they take effect together with its result
-	OpWait        int32 = 40 // {runs, any, signals, after, cancelled}: waits without a worker slot; returns the envelope of the attempt that continues
+	OpWait        int32 = 40 // {runs, any, signals, after, cancelled, cancel, send}: waits without a worker slot; returns the envelope of the next attempt
 	OpDebug       int32 = 41 // only in a replay: shows a text to the user; returns the next line of input, or nothing at its end
+	OpCancelled   int32 = 44 // returns "revoked" or "timeout" if the running code must clean up and end; that word as the argument acknowledges it
 )
+
+// Answers of CANCELLED.
+const (
+	CancelledRevoked = "revoked"
+	CancelledTimeout = "timeout"
+)
+
+// PollCancelled takes the place of a stream's number in POLL. It is ready once for each new answer of CANCELLED.
+const PollCancelled = 0
 
 // Waiting is the result of an entry point that has called WAIT, in a module that exports windrow_resume.
 const Waiting = 2

@@ -11,14 +11,23 @@ import (
 )
 
 // Spawn requests a child run of a canvas and returns its id. Use package canvas
-// to build the canvas. A task named ".TASK" belongs to this module and runs in
-// the same version. The run starts when the task waits or succeeds,
-// and never starts if the attempt fails before.
+// to build the canvas. A task named ".TASK" belongs to this module. The run starts
+// once, when the task waits or ends, even if it ends with an error.
 // [Get] returns its result. After the soft time limit, the first Spawn of a
 // handler that has not noticed it returns [ErrSoftTimeout]. Later calls
 // succeed, so that the handler can start follow-up work.
-func (c *Context) Spawn(canvas wire.Canvas) (runID string, err error) {
-	b, err := encode(canvas)
+func (c *Context) Spawn(canvas wire.Canvas) (runID string, err error) { return c.spawn(canvas) }
+
+// SpawnWorkflow works like [Context.Spawn] for a run of a workflow. A workflow of another module needs the capability "workflows".
+func (c *Context) SpawnWorkflow(name string, params any) (runID string, err error) {
+	return c.spawn(struct {
+		Workflow string `json:"workflow"`
+		Params   any    `json:"params,omitempty"`
+	}{name, params})
+}
+
+func (c *Context) spawn(request any) (runID string, err error) {
+	b, err := encode(request)
 	if err != nil {
 		return "", Fatal(Errorf(TypeInvalidCanvas, "the canvas: %w", err))
 	}

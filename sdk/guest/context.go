@@ -16,7 +16,8 @@ import (
 )
 
 // Context belongs to one call of a handler. As a context.Context, it ends at the soft
-// time limit if the task has one, otherwise at the deadline. Each wait renews that limit.
+// time limit if the task has one, otherwise shortly before the deadline, or when the running code
+// is cancelled. Each wait renews it.
 type Context struct {
 	// Log writes to the attempt's log. Set the task option LogLevel to include
 	// debug messages.
@@ -29,16 +30,17 @@ type Context struct {
 	limit time.Time // zero if the host reports no limit
 	soft  bool      // limit is the soft time limit, which is before the deadline
 
-	streams   stream.Waits
-	cancelled bool           // a wait has returned ErrCancelled
-	unread    map[string]Run // runs that had ended at a wait which returned something else; the cluster no longer holds them
+	streams      stream.Waits
+	cancellation cancellation
+	unread       map[string]Run // runs that had ended at a wait which returned something else; the cluster no longer holds them
 
-	mu    sync.Mutex
-	inner context.Context // created on first use; see waiting
-	end   context.CancelCauseFunc
-	timer *time.Timer // ends inner at the limit
-	ended bool
-	seen  bool // Err has reported that the time is over
+	mu      sync.Mutex
+	inner   context.Context // created on first use; see waiting
+	end     context.CancelCauseFunc
+	timer   *time.Timer // ends inner at the limit, or at a cancellation
+	checked time.Time   // when Err has last asked for a cancellation
+	ended   bool
+	seen    bool // Err has reported that the time is over
 }
 
 var _ context.Context = (*Context)(nil)
@@ -83,7 +85,40 @@ func (c *Context) startTimer() {
 	case time.Until(c.limit) <= 0:
 		end(context.DeadlineExceeded)
 	default:
-		c.timer = time.AfterFunc(time.Until(c.limit), func() { end(context.DeadlineExceeded) })
+		c.timer = time.AfterFunc(min(time.Until(c.limit), cancelCheckEvery), c.tick)
+	}
+}
+
+// tick ends the inner context if the task was cancelled or its time is over.
+func (c *Context) tick() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.inner == nil || c.inner.Err() != nil {
+		return
+	}
+	if cause := c.cancellation.pending(c.host); cause != "" {
+		c.end(contextError(cause))
+		return
+	}
+	c.timer.Stop() // a wait can have started another one
+	c.startTimer()
+}
+
+// checkCancelled ends the context if the task was cancelled. Err can be called in a tight loop, so it does not always ask.
+func (c *Context) checkCancelled() {
+	c.mu.Lock()
+	done := c.inner != nil && c.inner.Err() != nil
+	due := !c.ended && (done || time.Since(c.checked) >= cancelCheckEvery)
+	if due {
+		c.checked = time.Now()
+	}
+	c.mu.Unlock()
+	if !due {
+		return
+	}
+	if cause := c.cancellation.acknowledge(c.host); cause != "" {
+		c.waiting()
+		c.end(contextError(cause))
 	}
 }
 
@@ -93,7 +128,10 @@ func (c *Context) pause() (renew func()) {
 		_, _ = c.askRemaining() // tells the host that the handler knows of the soft time limit
 	}
 	c.mu.Lock()
-	if c.inner != nil && c.inner.Err() != nil || c.timer != nil && !c.timer.Stop() {
+	if c.timer != nil {
+		c.timer.Stop()
+	}
+	if c.inner != nil && c.inner.Err() != nil {
 		c.inner, c.timer = nil, nil
 	}
 	return func() {
@@ -125,6 +163,7 @@ func (c *Context) Done() <-chan struct{} { return c.waiting().Done() }
 // Err implements context.Context. It checks the clock itself, because timers
 // only run between goroutines, and a handler that computes does not yield.
 func (c *Context) Err() error {
+	c.checkCancelled()
 	c.mu.Lock()
 	inner, ended := c.inner, c.ended
 	c.mu.Unlock()
@@ -188,6 +227,9 @@ func (c *Context) askRemaining() (time.Duration, error) {
 // forwarded, and always the last one. After the soft time limit, it returns
 // ErrSoftTimeout.
 func (c *Context) Progress(v any) error {
+	if c.cancellation.acknowledge(c.host) != "" {
+		return ErrCancelled
+	}
 	b, err := encode(v)
 	if err != nil {
 		return err

@@ -37,6 +37,7 @@ const (
 	OpVariable  = abi.OpVariable
 	OpPresign   = abi.OpPresign
 	OpWait      = abi.OpWait
+	OpCancelled = abi.OpCancelled
 )
 
 // Host is the environment of an attempt: the sandbox of a node, or a test.

@@ -83,6 +83,9 @@ type httpAnswer struct {
 // connection cannot be used or the system was not reached. The system may have
 // received the request anyway.
 func (h HTTP) Do(r Request) (*Response, error) {
+	if h.ctx.cancellation.acknowledge(h.ctx.host) != "" {
+		return nil, ErrCancelled
+	}
 	head, err := encode(httpAsk{h.name, r.Method, r.Path, r.Headers})
 	if err != nil {
 		return nil, err

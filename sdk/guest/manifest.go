@@ -25,6 +25,7 @@ type manifestTask struct {
 	Name         string         `json:"name"`
 	Description  string         `json:"description,omitempty"`
 	Params       *schema.Schema `json:"params"`
+	Result       *schema.Schema `json:"result,omitempty"`
 	Defaults     map[string]any `json:"defaults,omitempty"`
 	Capabilities []string       `json:"capabilities,omitempty"`
 }
@@ -74,7 +75,7 @@ func describe(t handler) (*manifestTask, error) {
 	if err := errors.Join(s.faults...); err != nil {
 		return nil, err
 	}
-	return &manifestTask{Name: t.Name(), Description: s.description, Params: params, Defaults: s.defaults, Capabilities: s.capabilities}, nil
+	return &manifestTask{Name: t.Name(), Description: s.description, Params: params, Result: t.result(), Defaults: s.defaults, Capabilities: s.capabilities}, nil
 }
 
 // maxName is the maximum length of a task's name.

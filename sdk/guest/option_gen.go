@@ -25,6 +25,10 @@ func SoftTimeout(value time.Duration) Option { return setPositiveDuration("soft_
 // CPUTimeout is the CPU time limit of one attempt. Time spent waiting does not count.
 func CPUTimeout(value time.Duration) Option { return setPositiveDuration("cpu_timeout", value) }
 
+// TotalTimeout is the time limit of the whole task, including its waits and retries. It counts from the time at which
+// the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout.
+func TotalTimeout(value time.Duration) Option { return setPositiveDuration("total_timeout", value) }
+
 // Memory is the memory limit of one attempt; Python tasks get 512MiB unless you set it.
 func Memory(value int64) Option { return setSize("memory", value) }
 

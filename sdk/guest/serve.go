@@ -3,10 +3,11 @@ package guest
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"runtime/debug"
 	"strings"
+
+	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 // defaultMemory is the default memory limit of an attempt in bytes.
@@ -101,10 +102,14 @@ func recovered(t handler, ctx *Context) (out []byte, err error) {
 			err = &crash{value: v, stack: userStack(string(debug.Stack()))}
 		}
 	}()
-	if out, err = t.invoke(ctx); ctx.cancelled && errors.Is(err, ErrCancelled) {
-		_ = ctx.Sleep(0) // starts the children of its clean-up, which a failure would drop
+	out, err = t.invoke(ctx)
+	if !ctx.cancellation.explains(err) {
+		return out, err
 	}
-	return out, err
+	if ctx.cancellation.received() != abi.CancelledTimeout {
+		_ = ctx.Sleep(0) // stores the clean-up's changes of the state, which a failure would drop
+	}
+	return nil, ErrCancelled
 }
 
 // userStack removes the frames above the panic and below the handler, which are

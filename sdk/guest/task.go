@@ -53,6 +53,15 @@ func (t *Task[In, Out]) Name() string { return t.name }
 // Params returns the schema of the task's input.
 func (t *Task[In, Out]) Params() (*schema.Schema, error) { return t.schema() }
 
+// result returns the schema of the task's output, or nil if no schema can describe its type.
+func (t *Task[In, Out]) result() *schema.Schema {
+	s, err := schema.Of(reflect.TypeFor[Out](), schema.Options{})
+	if err != nil {
+		return nil
+	}
+	return s
+}
+
 // Call calls the handler as a function, without validation and recovery from
 // panics.
 func (t *Task[In, Out]) Call(ctx *Context, in In) (Out, error) { return t.fn(ctx, in) }
@@ -61,6 +70,7 @@ func (t *Task[In, Out]) Call(ctx *Context, in In) (Out, error) { return t.fn(ctx
 type handler interface {
 	Name() string
 	Params() (*schema.Schema, error)
+	result() *schema.Schema
 	settings() *settings
 	invoke(ctx *Context) ([]byte, error)
 	prepare()

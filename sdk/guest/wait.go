@@ -3,16 +3,20 @@ package guest
 import (
 	"cmp"
 	"encoding/json"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/guest/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 var (
-	// ErrCancelled means that the task was revoked. A wait returns it once. The handler can then clean up and wait again, and should return it.
+	// ErrCancelled means that the task was revoked, or has reached a time limit. A wait, Progress or an HTTP request returns it once.
+	// The handler can then clean up and wait again, and should return it.
 	ErrCancelled = Fatal(Errorf("cancelled", "the task was revoked"))
 	// ErrWaitTimeout means that the time of a wait is over.
 	ErrWaitTimeout = Errorf("wait_timeout", "the time of the wait is over")
@@ -35,17 +39,42 @@ func Get[T any](c *Context, run string, timeout ...time.Duration) (v T, err erro
 }
 
 // WaitFor waits for a signal to this task, and returns its content. Earlier signals count, and each is received once, in order.
-func WaitFor[T any](c *Context, name string, timeout ...time.Duration) (v T, err error) {
-	first, err := c.WaitAny(nil, []string{name}, timeout...)
-	if err == nil {
-		err = json.Unmarshal(first.Value, &v)
+// One that does not fit the schema of T is skipped, with a line in the log.
+func WaitFor[T any](c *Context, name string, timeout ...time.Duration) (T, error) {
+	for {
+		var v T
+		began := time.Now()
+		first, err := c.WaitAny(nil, []string{name}, timeout...)
+		if err != nil {
+			return v, err
+		}
+		if err = decodeSignal(first.Value, &v); err == nil {
+			return v, nil
+		}
+		c.Log.Warn("skipped a signal that does not fit its type", "signal", name, "error", err)
+		if len(timeout) > 0 {
+			timeout = []time.Duration{slices.Min(timeout) - time.Since(began)}
+		}
 	}
-	return v, err
 }
 
 // Sleep waits without a worker slot, for up to a year.
-func (c *Context) Sleep(d time.Duration) error {
-	if _, err := c.WaitAny(nil, nil, d); err != ErrWaitTimeout { //nolint:errorlint // it is not wrapped
+func (c *Context) Sleep(d time.Duration) error { return c.sleep(map[string]any{}, d) }
+
+// SleepUntil waits without a worker slot until a time, which can be up to a year away.
+func (c *Context) SleepUntil(t time.Time) error { return c.Sleep(time.Until(t)) }
+
+// Revoke cancels a child run, which can clean up. [Get] waits for that. The call counts as a wait.
+func (c *Context) Revoke(run string) error { return c.sleep(map[string]any{"cancel": run}, 0) }
+
+// SendSignal sends a signal to another task, or to a run with a single task, exactly once. The call
+// counts as a wait, and returns an error if that task has ended.
+func (c *Context) SendSignal(id, name string, value any) error {
+	return c.sleep(map[string]any{"send": map[string]any{"to": id, "name": name, "value": value}}, 0)
+}
+
+func (c *Context) sleep(request map[string]any, d time.Duration) error {
+	if _, err := c.wait(request, d); err != ErrWaitTimeout { //nolint:errorlint // it is not wrapped
 		return err
 	}
 	return nil
@@ -53,12 +82,17 @@ func (c *Context) Sleep(d time.Duration) error {
 
 // WaitAny waits without a worker slot until one of the runs has ended or one of the signals has arrived.
 // Like all waits, it works only in the goroutine of the handler, stops all others, and can return [ErrWaitTimeout] or [ErrCancelled].
+// A wait also returns the error of a child that was spawned before it, and could not be created.
 func (c *Context) WaitAny(runs, signals []string, timeout ...time.Duration) (First, error) {
+	return c.wait(map[string]any{"runs": runs, "any": len(runs) > 1, "signals": signals}, timeout...)
+}
+
+func (c *Context) wait(request map[string]any, timeout ...time.Duration) (First, error) {
 	stack := handlerStack()
 	if stack == nil {
 		return First{}, Fatal(Errorf("invalid_wait", "only the goroutine of the handler can wait: use WaitAny for the first of several events"))
 	}
-	request := map[string]any{"runs": runs, "any": len(runs) > 1, "signals": signals, "cancelled": c.cancelled}
+	request["cancelled"] = c.cancellation.received() != ""
 	if len(timeout) > 0 {
 		request["after"] = max(slices.Min(timeout), time.Microsecond).String()
 	}
@@ -70,11 +104,15 @@ func (c *Context) WaitAny(runs, signals []string, timeout ...time.Duration) (Fir
 			Runs      []Run
 			Signal    *First
 			Cancelled bool
+			Refused   *struct{ Type, Message string }
 		}
 	}
+	b, err := encode(request)
+	if err != nil {
+		return First{}, Fatal(Errorf("invalid_wait", "the signal: %w", err))
+	}
 	defer c.pause()()
-	b, _ := encode(request) // it has only texts
-	b, err := c.host.Call(OpWait, b)
+	b, err = c.host.Call(OpWait, b)
 	if err = cmp.Or(err, json.Unmarshal(b, &answer)); err != nil {
 		return First{}, Fatal(Errorf("invalid_wait", "the task cannot wait: %w", err))
 	}
@@ -92,9 +130,11 @@ func (c *Context) WaitAny(runs, signals []string, timeout ...time.Duration) (Fir
 			c.unread[run.ID] = run
 		}
 	}
-	if answer.Resume.Cancelled && !c.cancelled {
-		c.cancelled = true
+	if answer.Resume.Cancelled && c.cancellation.receive(abi.CancelledRevoked) {
 		return First{}, ErrCancelled
+	}
+	if e := answer.Resume.Refused; e != nil {
+		return First{}, Errorf(e.Type, "%s", e.Message)
 	}
 	if s := answer.Resume.Signal; s != nil {
 		if s.Value == nil || string(s.Value) == "null" {
@@ -130,4 +170,14 @@ func handlerStack() []map[string]any {
 		}
 	}
 	return nil
+}
+
+// decodeSignal decodes the content of a signal. Like the input of a task, it must have all required fields.
+func decodeSignal[T any](content []byte, to *T) error {
+	if s, err := schema.Of(reflect.TypeFor[T](), schema.Options{Open: true}); err == nil {
+		if faults := s.CheckValue(content, false); len(faults) > 0 {
+			return join(faults)
+		}
+	}
+	return json.Unmarshal(content, to)
 }

@@ -61,6 +61,9 @@ type Call struct {
 	SoftTimeout *Duration `json:"soft_timeout,omitempty" scope:"task" sdk:"positive"`
 	// CPUTimeout is the CPU time limit of one attempt. Time spent waiting does not count.
 	CPUTimeout *Duration `json:"cpu_timeout,omitempty" scope:"task" sdk:"positive"`
+	// TotalTimeout is the time limit of the whole task, including its waits and retries. It counts from the time at which
+	// the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout.
+	TotalTimeout *Duration `json:"total_timeout,omitempty" scope:"task" sdk:"positive"`
 	// Memory is the memory limit of one attempt; Python tasks get 512MiB unless you set it.
 	Memory *Size `json:"memory,omitempty" scope:"task" default:"64MiB"`
 	// Retry is the number of retries, or a policy that says when a failed attempt is repeated.

@@ -133,6 +133,7 @@ type ModuleTask struct {
 	FullName     bool            `json:"full_name,omitempty"`
 	Description  string          `json:"description,omitempty"` // declared by the module
 	Params       json.RawMessage `json:"params,omitempty"`      // JSON Schema of the arguments
+	Result       json.RawMessage `json:"result,omitempty"`      // JSON Schema of the result; only compared between versions
 	Defaults     json.RawMessage `json:"defaults,omitempty"`
 	Capabilities []string        `json:"capabilities,omitempty"`
 	// OnRetry and OnFailure are tasks of the same module, such as ".alert". They

@@ -50,6 +50,8 @@ type Task struct {
 	WaitsFor string `json:"waits_for,omitempty"`
 	// WaitsUntil is the time at which a deferred task continues at the latest, such as the next check of a sensor.
 	WaitsUntil Time `json:"waits_until,omitzero"`
+	// UnreadSignals lists the names of the signals that the task has not received, oldest first. It stays after the task has ended.
+	UnreadSignals []string `json:"unread_signals,omitempty"`
 	// IgnoreResult is set if the result is not stored.
 	IgnoreResult bool `json:"ignore_result,omitempty"`
 

@@ -241,7 +241,7 @@ func awaitNumber(t *testing.T, db *testservice.Server, sql string, least int) {
 	})
 }
 
-// BenchmarkFunctions_asleep restarts a node with b.N waiting functions, and wakes one of each thousand.
+// BenchmarkFunctions_asleep restarts a node with b.N durable functions, and wakes one of each thousand.
 func BenchmarkFunctions_asleep(b *testing.B) {
 	n := testnode.Start(b)
 	c := n.Client()

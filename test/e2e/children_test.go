@@ -144,6 +144,27 @@ var _ = guest.Handle("wrong", func(ctx *guest.Context, how string) (int, error) 
 	return 1, err
 })
 
+// blocked tells its parent what it has received, and blocks until it is cancelled.
+var _ = guest.Handle("blocked", func(ctx *guest.Context, parent string) (int, error) {
+	n, _ := guest.WaitFor[int](ctx, "number")
+	_ = ctx.Emit(parent, nil)
+	<-ctx.Done()
+	return 0, errors.Join(ctx.Err(), ctx.SendSignal(parent, "undone", n))
+})
+
+var _ = guest.Handle("controls", func(ctx *guest.Context, _ any) (int, error) {
+	_, _ = ctx.SpawnWorkflow("missing", nil)
+	if ctx.SleepUntil(time.Now().Add(time.Hour)) == nil {
+		return 0, errors.New("the missing workflow has caused no error")
+	}
+	run, _ := ctx.Spawn(canvas.S(".blocked", ctx.TaskID()))
+	_ = ctx.SendSignal(run, "number", "seven")
+	_ = ctx.SendSignal(run, "number", 7)
+	_, _ = guest.WaitFor[bool](ctx, "blocked")
+	_ = ctx.Revoke(run)
+	return guest.WaitFor[int](ctx, "undone", time.Minute)
+})
+
 // endless leaves its place to itself.
 var _ = guest.Handle("endless", func(_ *guest.Context, _ any) (int, error) {
 	return 0, guest.Replace(canvas.Chain(canvas.S(".endless")))
@@ -174,12 +195,12 @@ func ask(task, input string) wire.Call {
 	return wire.Call{Task: "kids." + task, Input: json.RawMessage(input)}
 }
 
-// TestChildrenPage runs the example in docs/children.md and verifies the
+// TestChildrenPage runs the example in docs/durable-functions.md and verifies the
 // documented result.
 func TestChildrenPage(t *testing.T) {
 	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/children.md")
+	page, err := os.ReadFile("../../docs/durable-functions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,6 +277,54 @@ func TestWaits_outlastTheTimeLimitInGoAndJavaScript(t *testing.T) {
 	}
 }
 
+const controlsInJavaScript = `import { context, emit, external, sendSignal, sleep, task, waitFor, workflow } from "windrow";
+const same = task("same", (n) => n), seven = workflow("seven", () => same(7));
+const blocked = task("blocked", async (parent) => {
+  const n = await waitFor("number"), { signal } = context;
+  try {
+    emit(parent);
+    await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+  } finally {
+    sendSignal(parent, "undone", await same.delay(n).get());
+  }
+});
+task("controls", async () => {
+  external("missing.task").delay();
+  await sleep(new Date(Date.now() + 3600e3)).catch(() => {});
+  await Promise.all(Array.from({ length: 1100 }, (_, i) => same.delay(i).get()));
+  const run = blocked.delay(context.taskId);
+  run.signal("number", await seven.delay().get());
+  await waitFor("blocked");
+  run.revoke();
+  return waitFor("undone", { timeout: "1m" });
+});`
+
+func TestChildren_areSignalledAndInterruptedInGoAndJavaScript(t *testing.T) {
+	checkout.OnlyFull(t)
+	t.Parallel()
+	c := inprocess.Start(t).Client()
+	parents(t, c)
+	if _, err := source.Push(t, c, "js", "js.js", map[string]string{"js.js": controlsInJavaScript}); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"kids.controls", "js.controls"} {
+		task, err := c.Tasks.Submit(t.Context(), wire.Call{Task: name, Input: json.RawMessage("0")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		testnode.Poll(t, "the child of "+name+" to block", func() error {
+			_, err := c.Assets.Get(t.Context(), task.ID)
+			return err
+		})
+		if _, err := c.Tasks.Signal(t.Context(), task.ID, "blocked", true); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := c.Tasks.Wait(t.Context(), task.ID); err != nil || string(got.Result) != "7" {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}
+
 // allRuns returns all runs that a node lists.
 func allRuns(t *testing.T, c *windrow.Client) (out []wire.Run) {
 	t.Helper()
@@ -319,24 +388,20 @@ func TestChildren(t *testing.T) {
 	}
 }
 
-// TestChildrenAllOrNone verifies that child runs start only if the attempt
-// succeeds, and then all of them.
-func TestChildrenAllOrNone(t *testing.T) {
+func TestChildren_startAlsoIfTheParentFails(t *testing.T) {
 	t.Parallel()
 	c := inprocess.Start(t).Client()
 	parents(t, c)
-	for how, want := range map[string]string{
-		"task": "task_not_found: ", "canvas": "invalid_canvas: chain", "many": "canvas_too_large: ", "failure": "error: changed my mind",
-	} {
+	for how, want := range map[string]string{"task": "task_not_found: ", "canvas": "invalid_canvas: chain", "failure": "error: changed my mind"} {
 		got, err := c.Tasks.SubmitWait(t.Context(), ask("wrong", fmt.Sprintf("%q", how)))
 		if err != nil || got.State != wire.StateFailure || !strings.HasPrefix(got.Error.Type+": "+got.Error.Message, want) {
 			t.Errorf("%s: %+v, %v", how, got, err)
 		}
 	}
-	if all := allRuns(t, c); len(all) != 0 {
+	if all := allRuns(t, c); len(all) != 3 {
 		t.Errorf("%d runs began", len(all))
 	}
-	if got, err := c.Tasks.SubmitWait(t.Context(), ask("wrong", `""`)); err != nil || got.State != wire.StateSuccess || len(allRuns(t, c)) != 1 {
+	if got, err := c.Tasks.SubmitWait(t.Context(), ask("wrong", `"many"`)); err != nil || got.State != wire.StateSuccess {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -163,3 +163,6 @@ func (*sandboxes) SetConcurrency(int)     {}
 func (*sandboxes) Compile(context.Context, host.Module) error    { return nil }
 func (*sandboxes) PrepareLanguage(context.Context, string) error { return nil }
 func (*sandboxes) Layers() []string                              { return []string{"landlock", "seccomp"} }
+
+// Interrupt has no grace period here.
+func (s *sandboxes) Interrupt(id queue.ID) { s.Kill(id, queue.ErrRevoked) }

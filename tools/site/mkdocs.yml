@@ -62,7 +62,7 @@ nav:
       - Coming from Celery: celery.md
       - Move from Celery in an afternoon: move-from-celery.md
       - Coming from Airflow: airflow.md
-      - Tasks that wait: children.md
+      - Durable functions: durable-functions.md
       - Workflows: workflows.md
       - Schedules: schedules.md
       - Expressions: expressions.md

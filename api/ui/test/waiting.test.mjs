@@ -1,4 +1,4 @@
-// Tests the page of a function that waits.
+// Tests the page of a durable function.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ def order():
     return price
 `;
 
-test('A waiting function shows its line, receives a signal and cleans up', async (t) => {
+test('A durable function shows its line, receives a signal and cleans up', async (t) => {
   const node = await startNode();
   t.after(() => node.stop());
   const push = async (price) => {
@@ -48,7 +48,7 @@ test('A waiting function shows its line, receives a signal and cleans up', async
   await shown.getByText('4711').waitFor();
   await page.getByRole('log').getByText('step 100').waitFor();
   assert.equal(await page.getByRole('region', { name: 'Attempts' }).getByText('Waited', { exact: true }).count(), 5);
-  await accessible(page, 'a waiting function');
+  await accessible(page, 'a durable function');
   await shoot(page, 'waiting');
 
   await page.getByRole('form', { name: 'Signal paid' }).getByRole('button', { name: 'Send' }).click();

@@ -13,6 +13,7 @@ var optionHelp = map[string]string{
 	"Call.Timeout":         "time limit of one attempt",
 	"Call.SoftTimeout":     "time after which an attempt is asked to finish",
 	"Call.CPUTimeout":      "CPU time limit of one attempt",
+	"Call.TotalTimeout":    "time limit of the whole task, including its waits and retries",
 	"Call.Memory":          "memory limit of one attempt; Python tasks get 512MiB unless you set it",
 	"Retry.Max":            "number of times that a failed attempt is retried",
 	"Retry.Backoff":        "delay before the first retry",

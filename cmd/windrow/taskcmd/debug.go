@@ -152,7 +152,7 @@ func (job *debugJob) run(ctx context.Context, g *Group, python []string) (err er
 func (g *Group) taskStack() *cobra.Command {
 	return &cobra.Command{
 		Use:               "stack ID",
-		Short:             "Show the line and variables of a waiting function",
+		Short:             "Show the line and variables of a durable function",
 		Example:           "  windrow task stack order-4711",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),

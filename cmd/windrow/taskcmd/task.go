@@ -140,6 +140,9 @@ func stateText(t *wire.Task) string {
 	if t.WaitsFor != "" {
 		s += ", " + cli.WaitText(t.WaitsFor)
 	}
+	if len(t.UnreadSignals) > 0 {
+		s += ", unread signals: " + strings.Join(t.UnreadSignals, ", ")
+	}
 	return s
 }
 

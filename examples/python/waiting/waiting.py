@@ -1,4 +1,4 @@
-"""Three functions that wait for days: a saga, a subscription, and an approval with reminders."""
+"""Three durable functions: a saga, a subscription, and an approval with reminders."""
 
 from contextlib import ExitStack
 from dataclasses import dataclass

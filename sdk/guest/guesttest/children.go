@@ -2,6 +2,7 @@ package guesttest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -11,8 +12,18 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
+// SentSignal is a signal that a task has sent.
+type SentSignal struct {
+	To, Name string
+	Value    json.RawMessage
+}
+
 // Spawned is a run that an attempt requested.
 type Spawned struct {
+	// Workflow and Params are set instead of Canvas for the run of a workflow.
+	Workflow string
+	Params   json.RawMessage
+
 	ID     string
 	Canvas wire.Canvas
 }
@@ -81,9 +92,20 @@ func resume(name string, value any) Option {
 
 func (h *host) wait(arg []byte) ([]byte, error) {
 	h.call["resume"] = nil
-	if len(h.resumes) > 0 {
+	var asked struct {
+		After, Cancel string
+		Send          *SentSignal
+	}
+	switch err := json.Unmarshal(arg, &asked); {
+	case err != nil:
+		return nil, err
+	case asked.Cancel != "":
+		h.attempt.Revoked = append(h.attempt.Revoked, asked.Cancel)
+	case asked.Send != nil:
+		h.attempt.Signals = append(h.attempt.Signals, *asked.Send)
+	case len(h.resumes) > 0:
 		h.call["resume"], h.resumes = h.resumes[0], h.resumes[1:]
-	} else if !bytes.Contains(arg, []byte(`"after":`)) {
+	case asked.After == "":
 		return nil, fmt.Errorf("nothing in this test ends the wait %s: pass guesttest.Ended or guesttest.Signal", arg)
 	}
 	h.commit()
@@ -91,13 +113,12 @@ func (h *host) wait(arg []byte) ([]byte, error) {
 	h.begun = time.Now()
 	h.warned = false
 	h.asked = 0
-	h.started = h.attempt.Spawned
 	h.call["attempt"], h.call["deadline"] = number+1, h.begun.Add(2*h.time)
 	return json.Marshal(h.call)
 }
 
 // maxAsks limits the canvases and the state of an attempt together, in bytes.
-const maxAsks = 256 << 10
+const maxAsks = 64 << 20
 
 // conclude stores the result, a child run or a wait of the attempt.
 func (h *host) conclude(op int32, arg []byte) ([]byte, error) {
@@ -113,12 +134,19 @@ func (h *host) conclude(op int32, arg []byte) ([]byte, error) {
 	}
 	switch op {
 	case guest.OpSpawn, guest.OpStart, guest.OpReplace:
-		var c wire.Canvas
-		if err := wire.DecodeNoCopy(append([]byte(nil), arg...), &c); err != nil && h.wrong == nil {
-			h.wrong = err // a node reports this error after the attempt has ended
+		var child Spawned
+		var err error
+		if bytes.HasPrefix(arg, []byte(`{"workflow"`)) {
+			err = json.Unmarshal(arg, &child)
+		} else {
+			err = wire.DecodeNoCopy(bytes.Clone(arg), &child.Canvas)
 		}
+		h.wrong = cmp.Or(h.wrong, err) // a node reports this error after the attempt has ended
 		id := fmt.Sprintf("01940000-0000-7000-8000-%04x00000000", len(h.attempt.Spawned)+1)
-		h.attempt.Spawned = append(h.attempt.Spawned, Spawned{ID: id, Canvas: c})
+		child.ID = id
+		if err == nil {
+			h.attempt.Spawned = append(h.attempt.Spawned, child)
+		}
 		if op == guest.OpReplace {
 			h.attempt.Waiting = &Waiting{Runs: []string{id}, Replaced: true}
 		}

@@ -42,8 +42,6 @@ var _ = guest.Handle("sum_of_halves", func(ctx *guest.Context, in []int) (int, e
 
 var _ = guest.Handle("half_of_it", func(ctx *guest.Context, how string) (int, error) {
 	switch how {
-	case "large":
-		return 0, guest.Replace(canvas.S(".half", strings.Repeat("x", 300<<10)))
 	case "wrong":
 		return 0, guest.Replace(wire.Canvas{Chain: []wire.Canvas{{Map: &wire.Mapped{Size: 3}}}})
 	case "empty":
@@ -87,7 +85,7 @@ func TestReplace(t *testing.T) {
 	if a.Failure != nil || a.Waiting == nil || !a.Waiting.Replaced || a.Waiting.Runs[0] != a.Spawned[0].ID || a.Spawned[0].Canvas.Call.Task != ".half" {
 		t.Errorf("%+v", a)
 	}
-	for how, want := range map[string]string{"large": "invalid_canvas", "wrong": "invalid_canvas", "empty": "invalid_wait"} {
+	for how, want := range map[string]string{"wrong": "invalid_canvas", "empty": "invalid_wait"} {
 		if a := guesttest.Run(t, "half_of_it", how); !a.FailedWith(want) || a.Waiting != nil || a.Spawned != nil {
 			t.Errorf("%s: %+v, %+v", how, a, a.Failure)
 		}

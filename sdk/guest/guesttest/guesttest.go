@@ -40,9 +40,11 @@ type Attempt struct {
 	Log string
 	// Progress contains all progress reports of the attempt.
 	Progress []json.RawMessage
-	// Spawned lists the child runs that the attempt requested. After a failure,
-	// it has only those before the last wait.
+	// Spawned lists the child runs that the attempt requested. They also start after a failure.
 	Spawned []Spawned
+	// Revoked lists the runs that the task has cancelled, and Signals the signals that it has sent.
+	Revoked []string
+	Signals []SentSignal
 	// Waiting describes what the task waits for. It is nil if the task does not
 	// wait.
 	Waiting *Waiting
@@ -112,7 +114,7 @@ func (h *host) classify(code int32) {
 	}
 	switch {
 	case a.Failure != nil:
-		a.Output, a.Spawned, a.Waiting = nil, h.started, nil
+		a.Output, a.Waiting = nil, nil
 	case a.Waiting != nil:
 		a.Output = nil
 	case a.Output == nil:
@@ -207,12 +209,12 @@ type host struct {
 	begun   time.Time
 	answers map[int32]func([]byte) ([]byte, error)
 	attempt Attempt
-	asked   int       // size of the canvases and the state in bytes
-	wrong   error     // error in a canvas
-	warned  bool      // the guest knows that the soft time limit has passed
-	end     func()    // frees what the attempt has used; can be nil
-	resumes []any     // answers to the next waits
-	started []Spawned // runs that a wait has started
+	asked   int    // size of the canvases and the state in bytes
+	wrong   error  // error in a canvas
+	warned  bool   // the guest knows that the soft time limit has passed
+	end     func() // frees what the attempt has used; can be nil
+	resumes []any  // answers to the next waits
+
 	changes []stateChange
 	events  map[string][]json.RawMessage // extra data by asset
 
@@ -271,6 +273,7 @@ func (h *host) Call(op int32, arg []byte) ([]byte, error) {
 		return h.secret(string(arg))
 	case guest.OpVariable:
 		return bytes.Clone(h.variables[string(arg)]), nil
+	case guest.OpCancelled: // only waits return it here
 	case guest.OpDiscard:
 		h.changes = nil
 	case guest.OpDescribe:

@@ -61,12 +61,18 @@ export function chord<R>(header: Canvas[], body: Canvas<R>): Canvas<R>;
 export interface Run<R = any> {
   readonly id: string;
   readonly state: "queued" | "running" | "success" | "failed" | "cancelled" | "unknown";
+  /** Cancels the run, which can clean up. It counts as a wait. */
+  revoke(): void;
+  /** Sends a signal to the only task of the run, like sendSignal. */
+  signal(name: string, content?: unknown): void;
   /** Returns the result, and waits for it without a worker slot. It throws RunError if the run failed. */
   get(options?: { timeout?: Duration }): Promise<R>;
 }
 
-/** Waits without a worker slot. */
-export function sleep(duration: Duration): Promise<void>;
+/** Sends a signal to another task, exactly once. It counts as a wait, and throws RunError if that task has ended. */
+export function sendSignal(id: string, name: string, content?: unknown): void;
+/** Waits without a worker slot, for a duration or until a time. */
+export function sleep(duration: Duration | Date): Promise<void>;
 /** Waits for a signal, and returns its content, or true. After the timeout it returns the default, or throws TimeoutError. */
 export function waitFor<T = any, D = T>(name: string, options?: { timeout?: Duration; default?: D }): Promise<T | D>;
 /** The timeout of a wait is over. */
@@ -263,6 +269,8 @@ export interface Schedule {
 /** A workflow. In the function of another workflow, a call adds a step that runs it. */
 export interface Workflow {
   (params?: object | Value): Step;
+  /** Starts a run of the workflow from a task. */
+  delay(params?: object): Run;
   map(items: unknown, options?: MapOptions): Step;
 }
 

@@ -7,7 +7,7 @@ export {
 } from "./src/errors.js";
 export { files } from "./src/files.js";
 export { http } from "./src/http.js";
-export { defer, replace, sleep, waitFor } from "./src/run.js";
+export { defer, replace, sendSignal, sleep, waitFor } from "./src/run.js";
 export * as schema from "./src/schema.js";
 export { schedule } from "./src/schedule.js";
 export { secret, variable } from "./src/setting.js";

@@ -37,6 +37,8 @@ export interface CallOptions {
   softTimeout?: Duration;
   /** The CPU time limit of one attempt. Time spent waiting does not count. */
   cpuTimeout?: Duration;
+  /** The time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  totalTimeout?: Duration;
   /** The memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: string | number;
   /** The number of retries, or a policy that says when a failed attempt is repeated. */

@@ -20,6 +20,8 @@ export interface Outcome<R = any> {
   readonly runs: any[];
   /** The durations of sleep and defer. */
   readonly waits: string[];
+  /** The signals that the task has sent. A test does not deliver them. */
+  readonly signals: { to: string; name: string; value: any }[];
 }
 
 export interface Settings {

@@ -114,7 +114,7 @@ async def gathers():
     import asyncio
 
     async def one(n: int):
-        return add.delay(n, n).get()
+        return await add.delay(n, n)
 
     return await asyncio.gather(one(1), one(2), return_exceptions=True)
 

@@ -27,7 +27,7 @@ from ._errors import (
 from ._schema._field import Field
 from ._tasks._asset import asset_events, emit
 from ._tasks._canvas import Canvas, chain, chord, group
-from ._tasks._children import Signal, defer, replace, sleep, wait_any, wait_for
+from ._tasks._children import Signal, defer, replace, send_signal, sleep, wait_any, wait_for
 from ._tasks._connection import Connection, connection
 from ._tasks._connection_info import ConnectionInfo, connection_info
 from ._tasks._context import Context, context, load_checkpoint, progress, save_checkpoint
@@ -56,13 +56,13 @@ for _error in (
     _error.__module__ = "windrow"  # as tracebacks show it
 
 if TYPE_CHECKING:
-    from ._tasks._client import APIError, Result, send_signal
+    from ._tasks._client import APIError, Result
     from .client import AsyncClient, Client
 
 
 def __getattr__(name: str) -> object:
     """Loads the client only in programs that use it."""
-    if name in ("APIError", "AsyncClient", "Client", "Result", "send_signal"):
+    if name in ("APIError", "AsyncClient", "Client", "Result"):
         from ._tasks import _client
 
         return getattr(_client, name)

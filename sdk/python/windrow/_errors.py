@@ -68,8 +68,9 @@ class SoftTimeout(TaskError):
 
 
 class Cancelled(BaseException):
-    """The task was revoked. A wait raises it once, so that ``finally`` runs. The clean-up can start tasks and wait again.
+    """The task was revoked, or has reached a time limit. It is raised once, so that ``finally`` runs.
 
+    The clean-up can start tasks and wait again.
     As with asyncio's CancelledError, ``except Exception`` does not catch it.
     """
 
@@ -93,7 +94,7 @@ class DefinitionError(TypeError):
 
 
 class RunError(TaskError):
-    """A run that the task has waited for has failed. ``error_type`` is the type of the first task that failed."""
+    """A child has failed, or a child or a signal was rejected. ``error_type`` is the type of the first failure."""
 
 
 def type_of(error: BaseException | type[BaseException]) -> str:

@@ -19,7 +19,7 @@ from ._errors import DefinitionError, Fatal
 from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
 from ._standins import _botocore, _compiled, _sentry, _site, _unavailable
-from ._tasks import _host, _wait
+from ._tasks import _host, _interrupt, _wait
 from ._tasks._task import Task, tasks
 
 _SOURCE = "/app/windrow.json"
@@ -131,6 +131,7 @@ def _load_runtime() -> int:
     _compiled.install()
     _botocore.install()
     _process.install()
+    _interrupt.install()
     _warm()
     _renew.find()
     _freeze_objects()

@@ -62,6 +62,8 @@ class Call(_Call, total=False):
     """`soft_timeout` is the time after which an attempt is asked to finish. It must be less than `timeout`."""
     cpu_timeout: Duration
     """`cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count."""
+    total_timeout: Duration
+    """`total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout."""
     memory: Size
     """`memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it."""
     retry: Retry
@@ -655,6 +657,8 @@ class Task(_Task, total=False):
     """`waits_for` is the reason why a task waits: `time`, `slot`, `worker` if none serves its queue, `pool NAME`, `concurrency_key KEY`, `rate_limit`, `max_active_tasks`, `paused queue`, `stopped module` or `stopped namespace`. A deferred task that waits for other work has `runs`, or `signal NAME, NAME`."""
     waits_until: Time
     """`waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor."""
+    unread_signals: list[str]
+    """`unread_signals` lists the names of the signals that the task has not received, oldest first. It stays after the task has ended."""
     ignore_result: bool
     """`ignore_result` is set if the result is not stored."""
     args: list[Any]

@@ -208,6 +208,8 @@ export interface Branch {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -300,6 +302,8 @@ export interface Call {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -785,6 +789,8 @@ export interface MapBody {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -952,6 +958,8 @@ export interface ModuleTask {
   description?: string;
   /** JSON Schema of the arguments */
   params?: Record<string, unknown>;
+  /** JSON Schema of the result; only compared between versions */
+  result?: unknown;
   defaults?: Record<string, unknown>;
   capabilities?: string[];
   /** `on_retry` and `on_failure` are tasks of the same module, such as ".alert". They run after an attempt that was ended from outside, for example by a timeout: `on_retry` if the task is tried again, otherwise `on_failure`. */
@@ -1353,6 +1361,8 @@ export interface Route {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -1689,6 +1699,8 @@ export interface ScheduleDefinition {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -1858,6 +1870,8 @@ export interface ShortCircuit {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -2131,6 +2145,8 @@ export interface Task {
   waits_for?: string;
   /** `waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor. */
   waits_until?: Time;
+  /** `unread_signals` lists the names of the signals that the task has not received, oldest first. It stays after the task has ended. */
+  unread_signals?: string[];
   /** `ignore_result` is set if the result is not stored. */
   ignore_result?: boolean;
   args?: unknown[];
@@ -2621,6 +2637,8 @@ export interface WorkflowGroup {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -2700,6 +2718,8 @@ export interface WorkflowNode {
   soft_timeout?: Duration;
   /** `cpu_timeout` is the CPU time limit of one attempt. Time spent waiting does not count. */
   cpu_timeout?: Duration;
+  /** `total_timeout` is the time limit of the whole task, including its waits and retries. It counts from the time at which the task is due. When it is over, the task is cancelled, can clean up, and fails with the error type timeout. */
+  total_timeout?: Duration;
   /** `memory` is the memory limit of one attempt; Python tasks get 512MiB unless you set it. */
   memory?: Size;
   /** `retry` is the number of retries, or a policy that says when a failed attempt is repeated. */
@@ -2905,7 +2925,7 @@ export interface Endpoints {
   "POST /v1/backfills/{id}/resume": { response: Backfill };
   /** Cancel a backfill */
   "POST /v1/backfills/{id}/cancel": { response: Backfill };
-  /** Get a waiting function's stack */
+  /** Get a durable function's stack */
   "GET /v1/tasks/{id}/stack": { query?: { consistency?: "stale" | "linearizable" }; response: Stack };
   /** Get a failed attempt's record */
   "GET /v1/tasks/{id}/record": { query?: { consistency?: "stale" | "linearizable" }; response: TaskRecord };

@@ -135,3 +135,6 @@ func (*scripted) TakeBack(time.Duration) {}
 
 // SetConcurrency implements worker.Host. Only the worker's credit limits the attempts.
 func (*scripted) SetConcurrency(int) {}
+
+// Interrupt has no grace period here.
+func (s *scripted) Interrupt(id queue.ID) { s.Kill(id, queue.ErrRevoked) }

@@ -37,6 +37,7 @@ enum {
 
 #define MAX_STREAMS 32
 #define STREAM_SECURE 1     // flag of OP_CONNECT: the stream needs no TLS in the sandbox
+#define POLL_CANCELLED 0    // in place of a stream in OP_POLL: wait until the task is cancelled
 #define POLL_SEND (1u << 31) // added to a stream's number in OP_POLL: wait until it accepts bytes
 
 // Errors of these operations.

@@ -170,7 +170,8 @@ static bool make_room(struct socket *s, uint32_t length) {
 }
 
 static int receive_stream(const struct socket *s, void *to, uint32_t size, bool wait) {
-    int32_t request[] = {s->stream, size, wait ? -1 : 0};
+    enum { BRIEFLY = 20 }; // milliseconds. The caller then polls, which a cancellation can interrupt
+    int32_t request[] = {s->stream, size, wait ? BRIEFLY : 0};
     int64_t length = host_call(OP_RECEIVE, request, sizeof request);
     return length == HOST_AGAIN ? -EAGAIN : length < 0 ? -ECONNRESET : length ? host_read(to, size) : 0;
 }

@@ -19,6 +19,8 @@ enum {
     RECURSION = STACK - (64 << 10),
 };
 #define TURN (SECOND / 200)
+#define MILLISECOND (SECOND / 1000)
+#define CANCEL_SIGNAL 63 // a real-time signal, which no package uses. The SDK handles it
 #define CANARY 0x5afe57ac5afe57ac
 
 // A thread, or a coroutine of one. That has the thread's id and keys, and runs in its place.
@@ -83,9 +85,10 @@ static uint64_t run_timers(uint64_t now) {
     return next;
 }
 
-// Waits in the host for at most some nanoseconds, and returns the streams that are ready.
+// Waits in the host for at most some nanoseconds, and returns the streams that are ready. A cancellation of the task
+// interrupts the main thread.
 static struct streams wait_in_host(struct streams wanted, uint64_t timeout) {
-    uint32_t request[1 + 2 * MAX_STREAMS], count = 0;
+    uint32_t request[2 + 2 * MAX_STREAMS], count = 0;
     for (int i = 0; i < MAX_STREAMS; i++) {
         if (wanted.receive >> i & 1)
             request[++count] = i + 1;
@@ -93,18 +96,24 @@ static struct streams wait_in_host(struct streams wanted, uint64_t timeout) {
             request[++count] = (i + 1) | POLL_SEND;
     }
     struct streams ready = {0};
-    if (!count) {
+    if (!count && timeout < MILLISECOND) {
         uint64_t subscription[6] = {0, __WASI_EVENTTYPE_CLOCK, __WASI_CLOCKID_MONOTONIC, timeout}, event[4];
         host_wait(subscription, event, 1, &count);
         return ready;
     }
-    uint64_t milliseconds = timeout / 1000000 + (timeout % 1000000 != 0);
+    // A sleep must be exact, so the next call waits for its last fraction of a millisecond.
+    uint64_t milliseconds = timeout / MILLISECOND + (count && timeout % MILLISECOND);
+    request[++count] = POLL_CANCELLED;
     request[0] = milliseconds > INT32_MAX ? -1 : milliseconds;
-    uint8_t answers[2 * MAX_STREAMS];
+    uint8_t answers[1 + 2 * MAX_STREAMS];
     if (host_call(OP_POLL, request, 4 + 4 * count) < 0)
         return wanted; // using them reports the error
     host_read(answers, count);
-    for (uint32_t i = 1; i <= count; i++)
+    if (answers[count - 1]) {
+        PyErr_SetInterruptEx(CANCEL_SIGNAL);
+        wake_main_thread(EINTR);
+    }
+    for (uint32_t i = 1; i < count; i++)
         if (answers[i - 1])
             *(request[i] & POLL_SEND ? &ready.send : &ready.receive) |= 1u << ((request[i] & ~POLL_SEND) - 1);
     return ready;

@@ -46,12 +46,16 @@ export const clearTimers = () => timers.clear();
 /** Returns the milliseconds until the next timer, apart from one. */
 export const untilTimer = (except) => [...timers.values()].reduce((at, timer) => (timer === except ? at : Math.min(at, timer.at)), Infinity) - now();
 
-/** Waits for the next timer and runs it. It returns false if there is none. */
+const LONGEST_SLEEP = 100; // milliseconds, after which the attempt looks for a cancellation
+
+/** Waits for the next timer, and runs it if it is due. It returns false if there is none. */
 function runTimer() {
   let first;
   for (const timer of timers.values()) if (!first || timer.at < first.at) first = timer;
   if (!first) return false;
-  sleep(first.at - now());
+  const left = first.at - now();
+  sleep(Math.min(left, LONGEST_SLEEP));
+  if (left > LONGEST_SLEEP) return true;
   if (first.repeat) first.refresh();
   else timers.delete(first.id);
   first.callback(...first.args);

@@ -1,5 +1,5 @@
 // Runs one attempt of a task and reports its outcome to the host.
-import { ask, FAIL, LOG, OUTPUT, REMAINING, WAIT } from "./host.js";
+import { ask, CANCELLED, FAIL, LOG, OUTPUT, REMAINING, WAIT } from "./host.js";
 import { Cancelled, Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, trace } from "./errors.js";
 import { argumentsOf } from "./input.js";
 import { loadFiles, offerFiles } from "./files.js";
@@ -13,6 +13,9 @@ export class Attempt {
   #waits;
   #files;
   #abort; // controls the signal of the time limit
+  #isAborted = false; // by a cancellation
+  #isTimedOut = false;
+  isCancelled = false; // the function has received Cancelled
 
   constructor(host, call) {
     this.host = host;
@@ -28,7 +31,7 @@ export class Attempt {
     return (this.#waits ??= new Waits(this));
   }
 
-  /** A signal that aborts at the time limit. */
+  /** A signal that aborts at the time limit, or when the running code is cancelled. */
   get signal() {
     if (!this.#abort) {
       this.#abort = new AbortController();
@@ -39,11 +42,43 @@ export class Attempt {
 
   /** Starts the timer of the signal. Each wait renews the time limit. */
   renewLimit() {
-    if (this.#abort?.signal.aborted) this.#abort = undefined;
+    if (this.#isAborted || this.#abort?.signal.aborted) this.#abort = undefined;
+    this.#isAborted = false;
     if (!this.#abort) return;
     clearTimeout(this.limit);
     const abort = () => this.#abort.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
     this.limit = setTimeout(abort, Number(ask(this.host, REMAINING))).unref();
+  }
+
+  /** Throws Cancelled if the running code must clean up now. It does so only once. */
+  throwIfCancelled() {
+    if (this.#acknowledge()) throw new Cancelled("the task was cancelled");
+  }
+
+  #acknowledge() {
+    const cause = !this.isCancelled && ask(this.host, CANCELLED);
+    if (!cause) return false;
+    ask(this.host, CANCELLED, cause);
+    this.isCancelled = true;
+    this.#isTimedOut = cause === "timeout";
+    return true;
+  }
+
+  /** Aborts the signal at a cancellation. That counts as received only once the function looks at the signal: it may no longer use it. */
+  #abortIfCancelled() {
+    if (!this.#abort || this.#isAborted || this.isCancelled || !ask(this.host, CANCELLED)) return false;
+    const { signal } = this.#abort, reason = new Cancelled("the task was cancelled");
+    for (const [name, value] of Object.entries({ aborted: true, reason })) {
+      const get = () => {
+        this.#acknowledge();
+        return value;
+      };
+      Object.defineProperty(signal, name, { get });
+    }
+    this.#isAborted = true;
+    clearTimeout(this.limit);
+    signal.dispatchEvent(new Event("abort"));
+    return true;
   }
 
   /** Runs the task. It returns 0 after success and 1 after a failure. With strict, unknown properties are errors. */
@@ -59,8 +94,9 @@ export class Attempt {
       if (this.call.files) offerFiles(this.host, this.files);
       return 0;
     } catch (error) {
-      // A last wait starts the children of the clean-up, which a failure would drop.
-      if (error instanceof Cancelled) this.host.call(WAIT, JSON.stringify({ runs: [], signals: [], after: "1ms", cancelled: true }));
+      // A last wait stores the clean-up's changes of the state, which a failure would drop.
+      const keepsState = error instanceof Cancelled && this.isCancelled && !this.#isTimedOut;
+      if (keepsState) this.host.call(WAIT, JSON.stringify({ runs: [], signals: [], after: "1ms", cancelled: true }));
       return fail(this.host, error);
     }
   }
@@ -84,7 +120,7 @@ export class Attempt {
 
   /** Called when the function has nothing to do. It returns false if it has no waits, or if a timer is due. */
   idle(untilTimer = () => Infinity) {
-    return !this.suspension && Boolean(this.#waits?.advance(untilTimer));
+    return !this.suspension && (this.#abortIfCancelled() || Boolean(this.#waits?.advance(untilTimer)));
   }
 
   #settle() {

@@ -21,7 +21,7 @@ export class Canvas {
   set(options) {
     return new Canvas({ ...this.form, ...wire(options) });
   }
-  /** Starts a run of the canvas and returns it. The run starts when this attempt has succeeded or waits. */
+  /** Starts a run of the canvas and returns it. The run starts when this attempt waits or ends. */
   delay() {
     return start(this);
   }

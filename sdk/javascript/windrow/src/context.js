@@ -89,6 +89,7 @@ export const context = {
 /** Reports the progress of the task. The first argument can also be an object with anything else. */
 export function progress(done, total, note) {
   const report = done !== null && typeof done === "object" ? done : { done, total, note };
+  current().throwIfCancelled();
   ask(current().host, PROGRESS, JSON.stringify(report));
 }
 

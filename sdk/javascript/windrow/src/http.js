@@ -26,6 +26,7 @@ export async function send(connection, request) {
 }
 
 function exchange(connection, message) {
+  current().throwIfCancelled();
   try {
     return askBytes(current().host, HTTP, message);
   } catch (error) {

@@ -34,6 +34,19 @@ export class Run {
       throw new RunError(`run ${this.id}: ${message}`, { type });
     });
   }
+  /** Cancels the run, which can clean up. get waits for that, and throws RunError. This call counts as a wait. */
+  revoke() {
+    current().waits.ask([], [], 0, { cancel: this.id });
+  }
+  /** Sends a signal to the only task of the run, like sendSignal. */
+  signal(name, content) {
+    sendSignal(this.id, name, content);
+  }
+}
+
+/** Sends a signal to another task. This call counts as a wait, and throws RunError if that task has ended. */
+export function sendSignal(id, name, content = null) {
+  current().waits.ask([], [], 0, { send: { to: id, name, value: content } });
 }
 
 /** Starts a run. */
@@ -42,11 +55,13 @@ export function start(canvas) {
   return new Run({ id: ask(host, SPAWN, JSON.stringify(canvas)), state: "queued", knownAt: waits.count });
 }
 
-/** Waits without a worker slot. */
+/** Waits without a worker slot, for a duration or until a Date. */
 export function sleep(time) {
   const { host, waits } = current();
   host.noteSleep?.(time);
-  return waits.add({ after: milliseconds(duration(time, "sleep")) }, () => {});
+  const after = time instanceof Date ? Math.max(0, time - Date.now()) : milliseconds(duration(time, "sleep"));
+  if (Number.isNaN(after)) throw new TypeError("sleep has received an invalid Date");
+  return waits.add({ after }, () => {});
 }
 
 /** Waits for a signal to this task without a worker slot, and returns its content, or true if it has none. */

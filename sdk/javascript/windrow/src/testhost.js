@@ -1,6 +1,6 @@
 // The host of tasks in tests. It records what a task reports, and runs its children at once.
 import {
-  CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE, WAIT,
+  CANCELLED, CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE, WAIT,
 } from "./host.js";
 import { runCanvas } from "./eager.js";
 
@@ -17,6 +17,7 @@ class Outcome {
   events = {}; // the data of the asset events that the task has caused, by asset
   files = {}; // the bytes of each file after the task
   runs = []; // the canvases that the task has started
+  signals = []; // those that the task has sent; a test does not deliver them
   waits = []; // the durations of sleep and defer
   #result = null;
 
@@ -77,6 +78,7 @@ export class TestHost {
       case EVENTS: return JSON.stringify(this.#events(text).map((extra, i) => ({ number: i + 1, extra })));
       case SECRET: return this.#secret(text);
       case VARIABLE: return JSON.stringify(this.settings.variables[text]);
+      case CANCELLED: return; // only waits throw it here
       case DISCARD: this.#changes.clear(); return;
       case SPAWN: return this.#start(JSON.parse(text));
       case WAIT: return this.#wait(JSON.parse(text));
@@ -123,12 +125,13 @@ export class TestHost {
 
   #start(canvas) {
     const id = `run-${this.outcome.runs.push(canvas)}`;
-    const result = runCanvas(canvas, this.runTask).then(
+    const form = canvas.workflow ? { task: canvas.workflow, input: canvas.params } : canvas; // a function in tasks stands in for it
+    const result = runCanvas(form, this.runTask).then(
       (value) => ({ id, state: "success", result: value }),
       (error) => ({ id, state: "failed", error: { type: error.type ?? "error", message: error.message } }),
     );
     this.#results.set(id, result);
-    result.then((run) => this.#ended.set(id, run));
+    result.then((run) => this.#ended.set(id, this.#ended.get(id) ?? run));
     return id;
   }
 
@@ -150,7 +153,9 @@ export class TestHost {
   }
 
   /** Answers WAIT at once. */
-  #wait({ runs, signals, after, cancelled }) {
+  #wait({ runs, signals, after, cancelled, cancel, send }) {
+    if (cancel && !this.#ended.has(cancel)) this.#ended.set(cancel, { id: cancel, state: "cancelled" });
+    if (send) this.outcome.signals.push(send);
     const resume = { runs: runs.map((id) => this.#ended.get(id) ?? { id, state: "running" }) }, name = signals.find((signal) => this.signals[signal]?.length);
     if (this.settings.revoked && !cancelled) resume.cancelled = true;
     else if (name) resume.signal = { name, value: this.signals[name].shift() };

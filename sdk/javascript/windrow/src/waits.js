@@ -1,6 +1,6 @@
 // The pending waits of a function. When it has nothing else to do, one WAIT covers all of them.
 import { ask, OUTPUT, WAIT } from "./host.js";
-import { Cancelled, Fatal, HostError } from "./errors.js";
+import { Cancelled, Fatal, HostError, RunError } from "./errors.js";
 import { running } from "./current.js";
 
 const OF_ATTEMPT = ["attempt", "deadline", "soft_deadline", "retries", "delivery", "redelivered"];
@@ -45,6 +45,8 @@ export function watchRaces() {
   }
 }
 
+const MAX_RUNS = 1000; // of one WAIT. Further runs take turns
+const TURN = 1000; // milliseconds
 const MAX_LOSERS = 4; // of one wait, because a loop can leave a loser behind in each iteration
 const isLost = (entrant) => entrant.isLost;
 const losersOf = (wait) => [...wait.owners].filter((entrant) => entrant.isLost && !entrant.isOver);
@@ -56,8 +58,7 @@ export class Waits {
   count = 0; // of WAITs so far
   #attempt;
   #pending = new Set();
-  #isCancelled = false;
-  #told; // the waits that have thrown Cancelled
+  #told; // the waits that have thrown an error which must not get lost, with that error
   #ahead = 0; // milliseconds by which the host has ended waits before this clock would
   // An async function goes on after it has lost a race, and JavaScript does not show its waits. So it counts as a possible owner of
   // all waits that are pending then, and of those that follow from them.
@@ -181,12 +182,17 @@ export class Waits {
   }
 
   #waitForAll(waits, after) {
-    const runs = waits.flatMap((wait) => wait.run ?? []), until = this.#now() + after;
+    let runs = waits.flatMap((wait) => wait.run ?? []);
+    if (runs.length > MAX_RUNS) {
+      runs = runs.sort((a, b) => a.knownAt - b.knownAt).slice(0, MAX_RUNS);
+      after = Math.min(after, TURN);
+    }
+    const until = this.#now() + after;
     let signal;
     try {
       signal = this.ask(runs, waits.flatMap((wait) => wait.signal ?? []), after);
     } catch (error) {
-      if (error instanceof Cancelled) this.#told = waits;
+      if (error instanceof Cancelled || error instanceof RunError) this.#told = { waits, error };
       return this.#fail(waits, error);
     }
     for (const wait of waits) wait.wasAsked = !signal || !wait.signal; // an answer has room for only one signal
@@ -194,13 +200,14 @@ export class Waits {
     else if (after < Infinity && !runs.some(ended)) this.#ahead += Math.max(0, until - this.#now());
   }
 
-  /** Calls WAIT, updates the runs, and returns the signal. */
-  ask(runs, signals, after) {
-    const isUnseen = this.#told?.every((wait) => !wait.promise.uses && !wait.promise.isLost); // the function was at a timer
+  /** Calls WAIT, updates the runs, and returns the signal. The actions cancel and send take effect with it, and so exactly once. */
+  ask(runs, signals, after, actions = {}) {
+    const told = this.#told;
+    const isUnseen = told?.waits.every((wait) => !wait.promise.uses && !wait.promise.isLost); // the function was at a timer
     this.#told = undefined;
-    if (isUnseen) throw new Cancelled("the task was revoked");
+    if (isUnseen) throw told.error;
     const { host, call } = this.#attempt, ids = [...new Set(runs.map((run) => run.id))];
-    const request = { runs: ids, any: ids.length > 1, signals: [...new Set(signals)], cancelled: this.#isCancelled };
+    const request = { runs: ids, any: ids.length > 1, signals: [...new Set(signals)], cancelled: this.#attempt.isCancelled, ...actions };
     if (after < Infinity) request.after = Math.max(1, Math.ceil(after)) + "ms";
     let envelope;
     try {
@@ -214,8 +221,9 @@ export class Waits {
     this.#attempt.renewLimit();
     const { resume } = envelope, known = new Map(resume.runs?.map((run) => [run.id, run]));
     for (const run of runs) Object.assign(run, known.get(run.id), { knownAt: this.count });
-    if (!resume.cancelled || this.#isCancelled) return resume.signal;
-    this.#isCancelled = true;
+    if (resume.refused) throw new RunError(resume.refused.message, { type: resume.refused.type });
+    if (!resume.cancelled || this.#attempt.isCancelled) return resume.signal;
+    this.#attempt.isCancelled = true;
     throw new Cancelled("the task was revoked");
   }
 

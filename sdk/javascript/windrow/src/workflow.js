@@ -3,6 +3,7 @@ import { addStep, build, group, places, when } from "./step.js";
 import { Canvas, formOf } from "./canvas.js";
 import { condition, isValue, template, value } from "./value.js";
 import { DefinitionError } from "./errors.js";
+import { start as startRun } from "./run.js";
 import { timing } from "./schedule.js";
 import { wire } from "./wire.js";
 
@@ -42,6 +43,7 @@ function child(name) {
   const run = (params) => ({ workflow: { name, ...(params !== undefined && { params: template(params) }) } });
   const start = (params) => addStep(name, run(params));
   start.map = (over, options) => each(name, run(value("item")), over, options);
+  start.delay = (params = {}) => startRun({ workflow: name, params });
   return start;
 }
 

@@ -55,7 +55,7 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     if isinstance(error, SystemExit) and not error.code:
         return 0
     if isinstance(error, Cancelled) and _wait.function.is_cancelled:
-        return 0  # so that the children of its clean-up start. The cluster ends the task as revoked
+        return 0  # so that its changes of the state count. The cluster knows why it was cancelled
     failure = describe(error, task)
     if advice := _user_module.advice(error) or (
         _advice(error) if task else _environment.advice(error)

@@ -8,7 +8,7 @@ from typing import Any
 
 from .._errors import Fatal, InvalidArguments, SoftTimeout
 from .._schema import _json, _scalars
-from .._tasks import _host, _wait
+from .._tasks import _host, _interrupt, _wait
 from .._tasks._task import Task, tasks
 from . import _failure, _soft_limit
 
@@ -28,11 +28,13 @@ def run(envelope: bytes, task: Task[Any, Any] | None = None) -> int:
         args, kwargs = task.signature.bind(_scalars.with_digits(envelope) if task.signature.needs_digits else call)
         if "soft_deadline" in call:
             _soft_limit.start(lambda: SoftTimeout("the soft time limit has passed: finish now"))
+        _wait.function.interrupted_by = (_interrupt.REVOKED, _interrupt.TIMEOUT)
         try:
             result = task.function(*args, **kwargs)
             if task.is_async:
                 result = wait(result)
         finally:
+            _wait.function.interrupted_by = ()
             _soft_limit.stop()
         if result is not None and not _wait.function.deferral:
             _host.call(_host.OUTPUT, task.signature.encode_result(result))

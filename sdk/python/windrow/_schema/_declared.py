@@ -11,6 +11,7 @@ TASK: Options = {
     "timeout": ("positive", None),
     "soft_timeout": ("positive", None),
     "cpu_timeout": ("positive", None),
+    "total_timeout": ("positive", None),
     "memory": ("size", None),
     "retry": ("retry", None),
     "ack": ("string", None),

@@ -25,6 +25,7 @@ class Signature:
         self.rest: _types.Type | None = None  # of *args
         self.extra: _types.Type | None = None  # of **kwargs
         hints = _records.hints(function)
+        self.result_hint = hints.get("return", Any)
         self.checks = {"return": _exact.of(hints.get("return"))}  # by parameter, with * and ** for the others
         for name, p in inspect.signature(function).parameters.items():
             if name == "self":
@@ -71,6 +72,13 @@ class Signature:
         if self.single():
             schema["x-windrow-input"] = self.slots[0].name
         return complete(schema)
+
+    def result_schema(self) -> dict[str, Any] | None:
+        """Returns the JSON Schema of the result, or None if it cannot describe it."""
+        try:
+            return complete(dict(_types.of(self.result_hint).schema))
+        except DefinitionError:
+            return None
 
     def secrets(self, known: Iterable[str] = ()) -> list[str]:
         """Returns the places of secrets in the arguments, as the option redact names them. They include those that the user has named."""

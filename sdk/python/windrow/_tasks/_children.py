@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import datetime
+import time
 from collections.abc import Iterable
 from typing import Any, NamedTuple, NoReturn, TypeVar, overload
 
@@ -9,6 +11,7 @@ from .. import _duration
 from .._errors import DefinitionError
 from .._schema import _json
 from .._schema._form import CanvasForm, as_step
+from .._schema._scalars import Invalid
 from . import _host, _result, _values, _wait
 from ._context import convert
 from ._result import Run
@@ -20,7 +23,7 @@ _RAISE: Any = object()
 
 
 def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Run:
-    """Starts a run. An ordinary program submits it to a server. With the operation START, the run does not wait for the success of
+    """Starts a run. An ordinary program submits it to a server. With the operation START, the run does not wait for the end of
     the attempt.
     """
     if _values.builder is not None:
@@ -33,9 +36,38 @@ def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Run:
     return Run(_host.ask(operation, _json.encode_call(canvas.form)).decode(), canvas.read)
 
 
-def sleep(duration: _duration.Duration) -> None:
-    """Waits without a worker slot, for up to a year. It raises Cancelled if the task is revoked."""
-    _wait.wait(_duration.seconds(duration))
+def start_workflow(name: str, params: dict[str, Any]) -> Run:
+    """Starts a workflow as a child of the running task."""
+    _wait.check_running()
+    return Run(_host.ask(_host.SPAWN, _json.encode_call({"workflow": name, "params": params})).decode())
+
+
+_USE_A_CHILD = "call it while no others run, or move it into a child task and await that"
+
+
+def sleep(duration: _duration.Duration | datetime.datetime) -> None:
+    """Waits without a worker slot, for a duration or until a time, up to a year. It raises Cancelled if the task is revoked."""
+    if isinstance(duration, datetime.date):
+        if not isinstance(duration, datetime.datetime) or duration.utcoffset() is None:
+            raise ValueError(f"{duration} has no time zone: pass a datetime with tzinfo")
+        duration = duration.timestamp() - time.time()
+    seconds = _duration.seconds(duration)
+    if seconds > 0:
+        _wait.check_alone("sleep", _USE_A_CHILD)
+    _wait.wait(seconds)
+
+
+def send_signal(run_id: str, name: str, content: Any = None) -> None:
+    """Sends a signal to the run or the task with this id. Its ``workflow.signal(name)`` or ``wait_for(name)`` returns the content.
+
+    A task can signal only other tasks. There, the call counts as a wait, and raises RunError if the receiver has ended.
+    """
+    if _host.in_task():
+        Run(run_id).signal(name, content)
+    else:
+        from . import _client
+
+        _client.send_signal(run_id, name, content)
 
 
 class Signal(NamedTuple):
@@ -55,17 +87,24 @@ def wait_for(name: str, type: Any = Any, *, timeout: _duration.Duration | None =
     """Waits for a signal to this task without a worker slot, and returns its content, converted to the type.
 
     A signal without content gives True. Signals that were sent earlier count, and each is received once, in order.
+    One that does not fit the type is skipped, with a line in the log.
     After the timeout it returns the default, or raises TimeoutError. It raises Cancelled if the task is revoked.
     """
     if not isinstance(name, str):
         raise TypeError(f"wait_for needs the name of a signal, not {name!r}: for a run, use its get()")
-    try:
-        signal = wait_any(name, timeout=timeout)
-    except TimeoutError:
-        if default is _RAISE:
-            raise
-        return default
-    return convert(signal.value, type)
+    end = None if timeout is None else time.monotonic() + _duration.seconds(timeout)
+    while True:
+        try:
+            signal = wait_any(name, timeout=timeout)
+        except TimeoutError:
+            if default is _RAISE:
+                raise
+            return default
+        try:
+            return convert(signal.value, type)
+        except (Invalid, ValueError) as e:
+            _host.call(_host.LOG, f"[windrow: skipped a signal {name} that does not fit its type: {e}]\n".encode())
+        timeout = None if end is None else max(0, end - time.monotonic())
 
 
 @overload
@@ -89,6 +128,7 @@ def wait_any(*events: Any, timeout: _duration.Duration | None = None) -> Any:
             'wait_any needs runs or names of signals, such as wait_any(*runs) or wait_any(job.delay(), "stop")'
         )
     while not any(map(_result.has_ended, runs)):
+        _wait.check_alone("this wait", _USE_A_CHILD)
         if signal := _result.wait(timeout, runs, names):
             return Signal(signal["name"], True if signal.get("value") is None else signal["value"])
         if timeout is not None and not any(map(_result.has_ended, runs)):

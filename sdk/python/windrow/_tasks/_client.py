@@ -17,7 +17,6 @@ from ..client import AsyncClient as AsyncClient
 from ..client import Client
 from ..client._cluster import Request
 from ..client._plans import FINAL
-from . import _host
 from ._result import Run
 
 _RETRY_FOR = 30.0  # seconds for which a request is repeated
@@ -61,6 +60,10 @@ class Result(Run, Explained):
         text = ": ".join(filter(None, (error.get("type"), error.get("message")))) or found["state"]
         raise RunError(f"{self.id}: {text}", type=error.get("type"))
 
+    def signal(self, name: str, content: Any = None) -> None:
+        """Sends a signal to the task or run."""
+        send_signal(self.id, name, content)
+
     def revoke(self, terminate: bool = False) -> None:
         """Revokes the task if it has not started. ``terminate=True`` also stops a running one."""
         if "/tasks/" in self._path:
@@ -84,9 +87,7 @@ def start_workflow(name: str, params: dict[str, Any]) -> Result:
 
 
 def send_signal(run_id: str, name: str, content: Any = None) -> None:
-    """Sends a signal to the run or the task with this id. Its ``workflow.signal(name)`` or ``wait_for(name)`` returns the content."""
-    if _host.in_task():
-        raise TypeError("a task cannot send signals: call send_signal in an ordinary program")
+    """Sends a signal to a run, or else to a task."""
     path = f"/v1/runs/{urllib.parse.quote(run_id, '')}/signals/{urllib.parse.quote(name, '')}"
     try:
         request("POST", path, content)

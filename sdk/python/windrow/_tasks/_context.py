@@ -8,7 +8,7 @@ from typing import Any, TypeVar, overload
 
 from .._guesses import Explained
 from .._schema import _json, _scalars, _types
-from . import _host
+from . import _host, _interrupt
 from ._result import Run, reported
 
 T = TypeVar("T")
@@ -137,6 +137,7 @@ def progress(done: Any, total: float | None = None, note: str | None = None) -> 
             report["total"] = total
         if note is not None:
             report["note"] = note
+    _interrupt.check()
     _host.ask(_host.PROGRESS, _json.encode(report))
 
 

@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 
 from .._errors import SoftTimeout, TaskError
 from .._schema import _json
-from . import _host
+from . import _host, _interrupt
 from ._context import convert
 
 
@@ -101,6 +101,7 @@ class Connection:
         if kind and not any(name.title() == "Content-Type" for name in sent):
             sent["Content-Type"] = kind
         head = {"connection": self.name, "method": method.upper(), "path": path, "headers": sent}
+        _interrupt.check()
         try:
             answer = _host.ask(_host.HTTP, _json.encode(head) + b"\n" + body)
         except SoftTimeout:

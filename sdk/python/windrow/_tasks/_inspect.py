@@ -53,7 +53,7 @@ def _text(value: object, seconds: float) -> str:
 
 
 def show_stack() -> None:
-    """Ends the copy of a waiting function, with its stack as the result."""
+    """Ends the copy of a durable function, with its stack as the result."""
     frames = user_frames()[::-1] or [
         frame for frame, _ in traceback.walk_stack(sys._getframe(2))
     ]  # an operator has no code of the user

@@ -21,6 +21,7 @@ class TaskDefaults(TypedDict, total=False):
     timeout: Duration | None
     soft_timeout: Duration | None
     cpu_timeout: Duration | None
+    total_timeout: Duration | None
     memory: int | str | None
     retry: int | dict[str, Any] | None
     ack: Literal["late", "early"] | None

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Generator, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from .. import _duration
 from .._errors import RunError
-from . import _wait
+from . import _host, _wait
 
 if TYPE_CHECKING:
     import typing_extensions
@@ -48,6 +48,7 @@ class Run(Generic[R]):
         It raises RunError if the run failed, TimeoutError if it took too long, and Cancelled if this task was revoked.
         """
         while not has_ended(self):
+            _wait.check_alone("get()", "write await run instead")
             wait(timeout, [self])
             if timeout is not None and not has_ended(self):
                 raise TimeoutError(f"run {self.id} has not ended within {_duration.seconds(timeout):g}s")
@@ -59,6 +60,24 @@ class Run(Generic[R]):
             return result
         error = run.get("error") or {"type": "dependency", "message": run["state"]}
         raise RunError(f"run {self.id}: {error['message']}", type=error["type"])
+
+    def __await__(self) -> Generator[Any, None, R]:
+        """Works like ``get``, but lets other coroutines run and start their own children first."""
+        if not _host.in_task():
+            raise TypeError("only a task can await a run: use get(), or AsyncClient")
+        if not has_ended(self):
+            from . import _awaited  # it imports asyncio
+
+            yield from _awaited.until_ended(self, has_ended, wait)
+        return self.get()
+
+    def revoke(self) -> None:
+        """Cancels the run, which can clean up. ``get`` waits for that, and raises RunError. This call counts as a wait."""
+        _wait.wait(0, cancel=self.id)
+
+    def signal(self, name: str, content: Any = None) -> None:
+        """Sends a signal to the only task of the run. This call counts as a wait, and raises RunError if that has ended."""
+        _wait.wait(0, send={"to": self.id, "name": name, "value": content})
 
 
 def reported(known: dict[str, Any]) -> Run[Any]:

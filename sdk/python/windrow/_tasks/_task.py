@@ -183,6 +183,7 @@ class Task(Explained, Generic[P, R]):
             "name": self.name,
             "description": self.description,
             "params": self.signature.schema(),
+            "result": self.signature.result_schema(),
             "defaults": {**self.defaults, **({"redact": secrets} if secrets else {})},
             "capabilities": self.capabilities,
             **self.callbacks,

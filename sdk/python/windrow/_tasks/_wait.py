@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import json
+import sys
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from .. import _duration, _traceback
-from .._errors import Cancelled, Fatal
+from .._errors import Cancelled, Fatal, RunError
 from .._schema import _json
 from . import _host, _inspect
 from ._state import State
@@ -46,6 +47,8 @@ class Function:
 
     waits = 0
     is_cancelled = False
+    interrupted_by: tuple[bytes, ...] = ()
+    """The answers of CANCELLED that raise Cancelled in running code now."""
     deferral: Deferral | None = None
     restarts = False
     """Whether the retry policy also applies after a wait or a commit, as in Airflow."""
@@ -68,14 +71,27 @@ def _at_line(message: str) -> str:
     return ": ".join([*places[-1:], message])
 
 
-def wait(timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: Sequence[str] = ()) -> dict[str, Any]:
-    """Waits for the first of the runs or signals, and returns the member ``resume`` of the envelope."""
+def check_alone(call: str, fix: str) -> None:
+    """Refuses a blocking wait beside other asyncio tasks. They would silently run one after the other."""
+    asyncio = sys.modules.get("asyncio")
+    if asyncio and asyncio._get_running_loop() and len(asyncio.all_tasks()) > 1:
+        raise CannotWait(_at_line(f"{call} would block the other asyncio tasks: {fix}"))
+
+
+def wait(
+    timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: Sequence[str] = (), **actions: Any
+) -> dict[str, Any]:
+    """Waits for the first of the runs or signals, and returns the member ``resume`` of the envelope.
+
+    The actions ``cancel`` and ``send`` take effect together with the wait, and so exactly once.
+    """
     check_running()
     request: dict[str, Any] = {
         "runs": runs,
         "any": len(runs) > 1,
         "signals": signals,
         "cancelled": function.is_cancelled,
+        **actions,
     }
     if function.restarts:
         request["restartable"] = True
@@ -94,6 +110,8 @@ def wait(timeout: _duration.Duration | None, runs: Sequence[str] = (), signals: 
     if resume.get("cancelled") and not function.is_cancelled:
         function.is_cancelled = True
         raise Cancelled("the task was revoked")
+    if error := resume.get("refused"):
+        raise RunError(error["message"], type=error["type"])
     return resume
 
 

@@ -16,7 +16,7 @@ from .. import _duration, _traceback
 from .._errors import DefinitionError
 from .._guesses import MAP, Explained
 from .._schema import _options, _records, _scalars, _signature, _types
-from . import _canvas, _guard, _host, _kinds, _mistakes, _schedule, _steps, _values
+from . import _canvas, _children, _guard, _host, _kinds, _mistakes, _schedule, _steps, _values
 from ._steps import Group, Step, truth
 from ._values import Value, condition, template
 
@@ -130,11 +130,11 @@ class Workflow(Explained):
         return inspect.signature(self.function).bind_partial(*args, **params).arguments
 
     def delay(self, *args: Any, **params: Any) -> Result:
-        """Starts a run of the workflow from an ordinary program, and returns it. Steps and tasks cannot do this."""
+        """Starts a run of the workflow, and returns it. In a task, that is a child run."""
         if _values.builder is not None:
             raise DefinitionError(f"the function of a workflow starts nothing: call {self.name}(…) to add a step")
         if _host.in_task():
-            raise TypeError(f"a task cannot start the workflow {self.name}: make it a step of a workflow")
+            return cast("Result", _children.start_workflow(self.name, self._named(args, params)))
         from . import _client
 
         return _client.start_workflow(self.name, self._named(args, params))

@@ -14,7 +14,7 @@ from typing import Any
 from .._errors import Cancelled, Fatal, Skip
 from .._sandbox import _soft_limit
 from .._standins import _unavailable
-from .._tasks import _state, _wait
+from .._tasks import _interrupt, _state, _wait
 from .._tasks._context import context as attempt
 from . import (
     _callbacks,
@@ -171,6 +171,7 @@ def _is_excluded(task: Any, run: Any) -> bool:
 
 
 def _run(task: Any, ti: Any) -> Any:
+    _wait.function.interrupted_by = (_interrupt.REVOKED,)  # execution_timeout is the only limit that Airflow raises
     context = ti.get_template_context()
     try:
         _check_tries(ti)

@@ -38,7 +38,7 @@ from .._sandbox import _log, _run
 from .._schema import _form, _json, _options, _records
 from .._tasks import _host, _http, _inspect, _wait
 from .._tasks._task import Task, find_task, tasks
-from .._tasks._workflow import Workflow
+from .._tasks._workflow import Workflow, workflows
 from . import _clients, _eager, _workflow
 from ._workflow import RunOutcome as RunOutcome
 from ._workflow import StepOutcome as StepOutcome
@@ -74,6 +74,8 @@ class Outcome(Explained):
         self.checkpoint = checkpoint
         self.runs: list[dict[str, Any]] = []
         """The canvases that the task has started."""
+        self.signals: list[tuple[str, str, Any]] = []
+        """The receiver, name and content of each signal that the task has sent. A test does not deliver them."""
         self.waits: list[float | None] = []
         """How often the task has waited, with the limits in seconds."""
         self.state: dict[str, Any] = {}
@@ -396,6 +398,8 @@ class _Host:
         elif operation == _host.EVENTS:
             known = [*self.node.events.get(data.decode(), ()), *outcome.events.get(data.decode(), ())]
             return _json.encode([{"number": n, "extra": extra} for n, extra in enumerate(known, 1)])
+        elif operation == _host.CANCELLED:
+            pass  # only waits raise it here
         elif operation == _host.DISCARD:
             self.changes = {}
         else:
@@ -436,6 +440,10 @@ class _Host:
         """Runs the children, and lets the time pass until the first event."""
         limit = _duration.seconds(request["after"]) if "after" in request else None
         self.outcome.waits.append(limit)
+        if self.started.pop(request.get("cancel", ""), None):
+            self.ended[request["cancel"]] = {"id": request["cancel"], "state": "cancelled"}
+        if sent := request.get("send"):
+            self.outcome.signals.append((sent["to"], sent["name"], sent["value"]))
         self.finish()
         resume: dict[str, Any] = {
             "runs": [self.ended.get(id, {"id": id, "state": "unknown"}) for id in request["runs"]]
@@ -534,20 +542,16 @@ class _Host:
 
     def finish(self) -> bool:
         """Runs the canvases that an attempt has started. It reports whether the task continues after that."""
-        if self.outcome.error:  # then they never start
-            del self.outcome.runs[len(self.outcome.runs) - len(self.started) :]
-            return False
-        self.commit()
+        if not self.outcome.error:
+            self.commit()
         for id, canvas in self.started.items():
             try:
-                self.ended[id] = {
-                    "id": id,
-                    "state": "success",
-                    "result": _eager.run(canvas, functools.partial(self.node._call, self.task.function.__module__)),
-                }
+                self.ended[id] = {"id": id, "state": "success", "result": self._run_child(canvas)}
             except _eager.Failed as e:
                 self.ended[id] = {"id": id, "state": "failed", "error": e.args[0]["error"]}
         self.started = {}
+        if self.outcome.error:
+            return False
         if self.waits and self.waits.get("replaced"):
             run = self.ended[self.waits["wait"][0]]
             self.outcome._result = run.get("result")
@@ -557,6 +561,18 @@ class _Host:
                 )
             return False
         return self.waits is not None
+
+    def _run_child(self, form: dict[str, Any]) -> Any:
+        call = functools.partial(self.node._call, self.task.function.__module__)
+        if "workflow" not in form:
+            return _eager.run(form, call)
+        if form["workflow"] not in workflows:
+            raise LookupError(f"there is no workflow {form['workflow']} in this test: import its module first")
+        run = self.node.run(workflows[form["workflow"]], **form["params"])
+        try:
+            return run.result
+        except AssertionError as e:
+            raise _eager.Failed({"error": {"type": "dependency", "message": str(e)}}) from None
 
     def resume(self) -> dict[str, Any]:
         """Returns the part of the next envelope that has the results."""

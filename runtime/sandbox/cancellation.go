@@ -1,0 +1,99 @@
+package sandbox
+
+import (
+	"encoding/json"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// cancellation lets running code find out that it must clean up: because its task was cancelled,
+// or because its timeout is near. The guest has to ask. Only then is the moment in its replay
+// log, and a later attempt can continue a clean-up that has waited.
+type cancellation struct {
+	page         *frame.StatusPage
+	seq          uint64
+	timeoutAt    time.Time // zero if a soft time limit gives the warning instead
+	polled       string    // the last cause that has ended a POLL
+	acknowledged string
+}
+
+const (
+	// graceShare is the largest part of a timeout that is set aside for the clean-up: a tenth.
+	graceShare = 10
+	// cancelCheckEvery is the interval at which a blocked POLL looks at the status page.
+	cancelCheckEvery = 100 * time.Millisecond
+)
+
+func newCancellation(page *frame.StatusPage, a *frame.Attempt, began time.Time) cancellation {
+	c := cancellation{page: page, seq: a.Seq}
+	if timeout := time.Duration(a.Timeout); a.Soft == 0 {
+		c.timeoutAt = began.Add(timeout - min(timeout/graceShare, frame.CancelGrace))
+	}
+	return c
+}
+
+// cause returns the answer of CANCELLED.
+func (c *cancellation) cause() string {
+	switch {
+	case c.acknowledged != "":
+		return ""
+	case c.page.Cancelled(c.seq):
+		return abi.CancelledRevoked
+	case !c.timeoutAt.IsZero() && !time.Now().Before(c.timeoutAt):
+		return abi.CancelledTimeout
+	}
+	return ""
+}
+
+// acknowledge notes that the guest has raised the cancellation.
+func (c *cancellation) acknowledge(cause string) {
+	c.acknowledged = cause
+	c.page.BeginCleanup(c.seq)
+}
+
+// cancelled performs CANCELLED. continuation.call notes the acknowledgement, because a replay must do that, too.
+func (r *runner) cancelled(arg []byte) uint64 {
+	cause := r.host.cancellation.cause()
+	isCause := string(arg) == abi.CancelledRevoked || string(arg) == abi.CancelledTimeout
+	if len(arg) > 0 && (cause == "" || !isCause) {
+		return r.refuse(abi.CodeArgument, "CANCELLED accepts nothing, or its last answer")
+	}
+	return r.answer([]byte(cause))
+}
+
+// awaitOrCancel works like await, but also ends at a new cancellation, which it reports.
+func (r *runner) awaitOrCancel(list []unix.PollFd, milliseconds int32) bool {
+	c := &r.host.cancellation
+	end := time.Now().Add(time.Duration(milliseconds) * time.Millisecond)
+	for {
+		if cause := c.cause(); cause != "" && cause != c.polled {
+			c.polled = cause
+			return true
+		}
+		step := cancelCheckEvery
+		if left := time.Until(c.timeoutAt); left > 0 {
+			step = min(step, left)
+		}
+		last := milliseconds >= 0 && time.Until(end) <= step
+		if last {
+			step = max(time.Until(end), 0)
+		}
+		if r.await(list, int32((step+time.Millisecond-1).Milliseconds())) > 0 || last {
+			return false
+		}
+	}
+}
+
+// timedOut reports whether a function that was cancelled by its timeout has finished its clean-up without an error of its own.
+func (c *cancellation) timedOut(res *frame.Result) bool {
+	if c.acknowledged != abi.CancelledTimeout {
+		return false
+	}
+	var failure struct{ Type string }
+	return res.Exit == frame.ExitOK || res.Exit == frame.ExitFail && json.Unmarshal(res.Message, &failure) == nil && failure.Type == queue.ErrCancelled
+}
