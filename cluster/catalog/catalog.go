@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // Key identifies a document with all its versions.
@@ -25,6 +26,15 @@ type Entry struct {
 	Versions []*command.Document
 	Last     uint32
 	ForgetAt int64 // when the name is forgotten after all versions were deleted
+	// Removed is set while an upload has removed the workflow or schedule with this name.
+	Removed *Position
+}
+
+// Position is the state with which a removed workflow or schedule continues if a rollback brings it back.
+type Position struct {
+	Paused   bool
+	LastTick int64
+	LastRun  queue.ID
 }
 
 // Newest returns the newest version, or nil.

@@ -125,7 +125,7 @@ func (dc *documents) storeDocument(c *command.PutDocument) command.Result {
 	dc.applyDocument(doc)
 	switch c.Kind {
 	case command.KindSchedule:
-		dc.schedules.applySchedule(doc)
+		dc.schedules.applySchedule(doc, dc.takePosition(doc))
 	case command.KindWebhook:
 		dc.hooks.Put(doc)
 	case command.KindBackfill:
@@ -350,8 +350,11 @@ func (dc *documents) saveLastVersion(e *catalog.Entry) {
 		return
 	}
 	e.ForgetAt = dc.entry.After(nameKept)
+	if e.Removed != nil {
+		e.ForgetAt = dc.entry.After(positionKept)
+	}
 	dc.deletedNames = heap.InsertSorted(dc.deletedNames, deletedName{e.ForgetAt, e.Key}, compareDeletedNames)
-	dc.entry.Put(keys.LastVersion(e.Key), codec.Encode(&lastVersionRecord{Version: e.Last, ForgetAt: e.ForgetAt}))
+	dc.entry.Put(keys.LastVersion(e.Key), codec.Encode(&lastVersionRecord{Version: e.Last, ForgetAt: e.ForgetAt, Removed: e.Removed}))
 }
 
 // forgetNames forgets, within the budget, names that are due. They set no

@@ -1,8 +1,10 @@
 package state
 
 import (
+	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/workflow"
 )
 
 // upload holds what a PutModule or PutWorkflow command brings, while the machine checks it. The
@@ -46,9 +48,45 @@ func (dc *documents) putModule(c *command.PutModule) command.Result {
 		dc.storeSchedule(&c.Schedules[i])
 	}
 	for i := range c.Delete {
-		dc.deleteDocument(&c.Delete[i]) // refused if it is in use
+		dc.removeDeclared(&c.Delete[i])
 	}
 	return result
+}
+
+// positionKept is the time in nanoseconds for which a removed workflow or schedule keeps its position.
+const positionKept = int64(30 * 24 * 3600e9)
+
+// removeDeclared deletes a workflow or schedule that a module no longer declares, unless it is in use. It remembers
+// their positions, so that a rollback neither repeats ticks nor ends a pause.
+func (dc *documents) removeDeclared(c *command.DeleteDocument) {
+	s := dc.schedules.byName[workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name}] // it is deleted with its workflow
+	runs := dc.runTable.queues[runQueueName{c.Namespace, c.Name, ""}]
+	if dc.deleteDocument(c).Code != command.OK {
+		return
+	}
+	remember := func(kind string, p catalog.Position) {
+		if e := dc.catalog.Get(documentName(kind, c.Namespace, c.Name)); e != nil && e.Newest() == nil {
+			e.Removed = &p
+			dc.saveLastVersion(e)
+		}
+	}
+	if s != nil {
+		remember(command.KindSchedule, catalog.Position{Paused: s.paused, LastTick: s.seen, LastRun: s.last})
+	}
+	if runs != nil && c.Kind == command.KindWorkflow {
+		remember(command.KindWorkflow, catalog.Position{Paused: runs.paused})
+	}
+}
+
+// takePosition returns and forgets the position of a document that was removed and has just been stored again, or nil.
+func (dc *documents) takePosition(d *command.Document) *catalog.Position {
+	e := dc.catalog.Get(documentName(d.Kind, d.Namespace, d.Name))
+	was := e.Removed
+	if was != nil {
+		e.Removed = nil
+		dc.saveLastVersion(e)
+	}
+	return was
 }
 
 // putScheduledWorkflow stores a workflow with its schedule, or nothing.

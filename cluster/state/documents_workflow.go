@@ -75,7 +75,12 @@ func (dc *documents) storeWorkflow(c *command.PutDocument, p *plan) command.Resu
 	dc.entry.Charge(p.size())
 	doc, _, _ := dc.catalog.Put(c, dc.entry.Now, false)
 	dc.entry.Put(keys.Document(doc), codec.Encode(doc))
-	dc.workflows.updateRunQueue(dc.runTable.runQueueOf(runQueueName{c.Namespace, c.Name, ""}))
+	runs := dc.runTable.runQueueOf(runQueueName{c.Namespace, c.Name, ""})
+	if was := dc.takePosition(doc); was != nil {
+		runs.paused = was.Paused
+		dc.dirty.runQueues[runs] = true
+	}
+	dc.workflows.updateRunQueue(runs)
 	dc.pruneVersions(catalog.Key{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name})
 	return command.Result{Version: doc.Version, Created: true}
 }

@@ -398,6 +398,7 @@ func (ld *loader) loadLastVersion(k catalog.Key, v []byte) error {
 		ld.documents.deletedNames = append(ld.documents.deletedNames, deletedName{record.ForgetAt, k}) // sorted after all records are loaded
 	}
 	ld.catalog.LoadLast(k, record.Version, record.ForgetAt)
+	ld.catalog.Get(k).Removed = record.Removed
 	return nil
 }
 

@@ -337,13 +337,14 @@ func (rd *runReader) scheduleView(s *schedule) workflow.ScheduleView {
 	return v
 }
 
-// Schedule returns one schedule, and false if there is none with this name.
+// Schedule returns one schedule, and false if there is none with this name. Even then, LastTick is
+// that of a schedule which an upload has removed, because a new one continues from there.
 func (rd *runReader) Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool) {
 	rd.mu.RLock()
 	defer rd.mu.RUnlock()
 	s := rd.schedules.byName[name]
 	if s == nil {
-		return workflow.ScheduleView{}, false
+		return workflow.ScheduleView{LastTick: rd.schedules.lastTick(name)}, false
 	}
 	return rd.scheduleView(s), true
 }

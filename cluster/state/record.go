@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
@@ -49,6 +50,7 @@ func encodeLimiter(l *limit.Limiter) []byte {
 type lastVersionRecord struct {
 	Version  uint32
 	ForgetAt int64 // 0 while the document has versions
+	Removed  *catalog.Position
 }
 
 type stageRecord struct {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
@@ -104,10 +105,22 @@ func (sc *schedules) admitSchedule(c *command.PutDocument, newest *command.Docum
 	if s == nil && len(sc.byName)+schedules >= maxSchedules || sc.planBytes+bytes-storedScheduleSize(newest)+scheduleSize(c) > maxPlans {
 		return command.Refuse(command.CodeTooManySchedules, "too_many_schedules", c.Name, maxSchedules, maxPlans>>20)
 	}
-	if s != nil && c.Attributes.Next != 0 && c.Attributes.Next <= s.seen {
+	last := sc.lastTick(workflow.ScheduleName{Namespace: c.Namespace, Name: c.Name})
+	if next := c.Attributes.Next; next != 0 && last != 0 && next <= last {
 		return command.Refuse(command.CodeConflict, "schedule_ticked", c.Name)
 	}
 	return nil
+}
+
+// lastTick returns the last handled tick of a schedule, also if an upload has removed it.
+func (sc *schedules) lastTick(name workflow.ScheduleName) int64 {
+	if s := sc.byName[name]; s != nil {
+		return s.seen
+	}
+	if e := sc.catalog.Get(documentName(command.KindSchedule, name.Namespace, name.Name)); e != nil && e.Removed != nil {
+		return e.Removed.LastTick
+	}
+	return 0
 }
 
 // admitPlan checks whether a run can be created from a run template now.
@@ -127,13 +140,16 @@ func (sc *schedules) admitPlan(namespace string, raw []byte) *command.Result {
 }
 
 // applySchedule makes a schedule use its new document. It keeps the pause and
-// the counters.
-func (sc *schedules) applySchedule(d *command.Document) {
+// the counters. was is set if an upload had removed the schedule.
+func (sc *schedules) applySchedule(d *command.Document, was *catalog.Position) {
 	name := workflow.ScheduleName{Namespace: d.Namespace, Name: d.Name}
 	s := sc.byName[name]
 	if s == nil {
 		s = &schedule{name: name, paused: d.Attributes.Paused}
 		sc.byName[name] = s
+	}
+	if was != nil {
+		s.paused, s.seen, s.last = was.Paused, was.LastTick, was.LastRun
 	}
 	sc.countPlan(name.Namespace, storedScheduleSize(d)-storedScheduleSize(s.doc))
 	sc.applyScheduleAssets(s, d)

@@ -212,3 +212,33 @@ func TestPutModule_quota(t *testing.T) {
 	c.Schedules = c.Schedules[:1]
 	r.do(c)
 }
+
+func TestPutModule_rollbackKeepsPositionsAndPauses(t *testing.T) {
+	r := newRig(t)
+	r.do(uploadOf("1", 1, childID(1)))
+	r.do(&command.Fire{Namespace: "default", Name: "tick", Version: 1, Expected: 2e18, Next: 3e18},
+		&command.ControlSchedule{Namespace: "default", Name: "tick", Pause: true},
+		&command.ControlRunQueue{Namespace: "default", Workflow: "flow", Action: command.ActionPause})
+	tick := command.DeleteDocument{Kind: command.KindSchedule, Namespace: "default", Name: "tick"}
+	r.do(&command.PutModule{Module: uploadOf("2", 2, childID(2)).Module, Previous: 2, Delete: []command.DeleteDocument{
+		tick, {Kind: command.KindSchedule, Namespace: "default", Name: "nightly"}, {Kind: command.KindWorkflow, Namespace: "default", Name: "flow"}}})
+	r.now += positionKept / 2
+	r.do(&command.Continue{})
+	r.reload()
+	if v, ok := r.schedule("tick"); ok || v.LastTick != 2e18 {
+		t.Fatalf("the removed schedule: %v %+v", ok, v)
+	}
+
+	r.answers(uploadOf("1", 3, childID(3)), command.CodeConflict) // it would repeat the tick
+	rollback := uploadOf("1", 3, childID(4))
+	rollback.Schedules[0].Attributes.Next = 3e18
+	r.do(rollback)
+	r.reload()
+	if v, _ := r.schedule("tick"); !v.Paused || v.LastTick != 2e18 || !r.m.runTable.queues[runQueueName{"default", "flow", ""}].paused {
+		t.Errorf("the schedule or the workflow has lost its state: %+v", v)
+	}
+	r.do(&tick)
+	if v, _ := r.schedule("tick"); v.LastTick != 0 {
+		t.Errorf("a schedule that a person has deleted keeps its position: %+v", v)
+	}
+}

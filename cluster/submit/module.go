@@ -75,7 +75,46 @@ func (s *Submitter) Module(ctx context.Context, namespace string, module *wire.M
 		m.Info.Warnings = append(slices.Clip(m.Info.Warnings),
 			"tasks without a time limit end after "+wire.Duration(s.limits.TaskTimeout).String()+", which is the --max-timeout of the cluster")
 	}
+	m.Info.Warnings = append(slices.Clip(m.Info.Warnings), m.retryWarnings()...)
 	return m, nil
+}
+
+// Limits of retryWarnings.
+const maxCheckedConnections, maxNamedTasks = 1000, 10
+
+// retryWarnings returns a warning for each exactly_once connection that tasks with a retry policy can use.
+func (m *Module) retryWarnings() (warnings []string) {
+	retrying := slices.DeleteFunc(slices.Clone(m.Info.Tasks), func(t wire.ModuleTask) bool { return !reliesOnRetryPolicy(&t) })
+	if len(retrying) == 0 {
+		return nil
+	}
+	for _, d := range m.submitter.cluster.Documents(command.KindConnection, m.namespace, "", maxCheckedConnections) {
+		var c command.Connection
+		if json.Unmarshal(d.Body, &c) != nil || string(c.Extra["exactly_once"]) != "true" {
+			continue
+		}
+		var names []string
+		for _, t := range retrying {
+			if slices.Contains(t.Capabilities, "connection:"+d.Name) || slices.Contains(t.Capabilities, "connection:*") {
+				names = append(names, t.Name)
+			}
+		}
+		if len(names) > maxNamedTasks {
+			names = append(names[:maxNamedTasks], "and others")
+		}
+		if len(names) > 0 {
+			warnings = append(warnings, fmt.Sprintf("the retry policy of %s no longer applies after a commit on the exactly_once connection %s: "+
+				"move the step that can fail into a task of its own, or raise Retry to repeat the commit too", strings.Join(names, ", "), d.Name))
+		}
+	}
+	return warnings
+}
+
+func reliesOnRetryPolicy(t *wire.ModuleTask) bool {
+	var defaults struct {
+		Retry wire.Retry `json:"retry"`
+	}
+	return json.Unmarshal(t.Defaults, &defaults) == nil && defaults.Retry.Max > 0
 }
 
 // definitionKind is the workflows or the schedules of a module.

@@ -21,6 +21,8 @@ import (
 type Cluster interface {
 	// Document returns a version of a document, 0 being the newest.
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
+	// Documents returns the newest versions of up to limit documents whose names follow after.
+	Documents(kind, namespace, after string, limit int) []command.Document
 	// TaskModule returns the module of the task with a full name, or "".
 	TaskModule(namespace, fullName string) string
 	Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool)

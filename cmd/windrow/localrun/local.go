@@ -529,6 +529,8 @@ type emptyCluster struct{}
 
 func (emptyCluster) Document(_, _, _ string, _ uint32) (d command.Document, ok bool) { return d, false }
 
+func (emptyCluster) Documents(_, _, _ string, _ int) []command.Document { return nil }
+
 func (emptyCluster) Schedule(workflow.ScheduleName) (v workflow.ScheduleView, ok bool) {
 	return v, false
 }
