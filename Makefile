@@ -363,6 +363,10 @@ functions: python page ## kill nodes KILLS (200) times under 1,000 durable funct
 	@WINDROW_TEST_FUNCTIONS=1000 WINDROW_TEST_OWN_IMAGES=3 WINDROW_TEST_KILLS=$(or $(KILLS),200) WINDROW_TEST_TRANSFERS=$(or $(TRANSFERS),10000) \
 		go test ./test/chaos -run TestFunctions_$(ONLY) -count 1 -v -timeout 3h
 
+.PHONY: function-model
+function-model: python page ## compare PROGRAMS (1000) random durable functions with ordinary Python while sandboxes are killed; SEED repeats the programs
+	@WINDROW_TEST_PROGRAMS=$(or $(PROGRAMS),1000) WINDROW_CHAOS_SEED=$(SEED) go test ./test/chaos -run TestModel_ -count 1 -v -timeout 1h
+
 .PHONY: bench-functions
 bench-functions: python page ## measure the steps of a function, beside Temporal if it is installed, and ASLEEP (100000) durable functions
 	@go test ./test/chaos -run '^$$' -bench Functions_steps -benchtime 1x

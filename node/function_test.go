@@ -126,7 +126,7 @@ func TestRecordKeys_fromBeforeARotationOpenNothingNew(t *testing.T) {
 	got(c.SecretsKeys.Rotate(ctx))
 	endFunction(t, c, "order")
 
-	stored, ok, err := n.Server().Record("default", id, true)
+	stored, _, ok, err := n.Server().Record("default", id, true)
 	if !ok || err != nil {
 		t.Fatalf("the failure has no record: %v", err)
 	}

@@ -45,6 +45,8 @@ type Payload struct {
 	Shared *SharedFiles
 	// Record is the encoded OpaqueRecord from which the function continues, or nil. It is stored elsewhere.
 	Record []byte
+	// BegunBy is View.BegunBy. Like Resume, it is never stored.
+	BegunBy ID
 	// Overrides names the options that the call has set itself. A manual retry keeps them, whatever the defaults are by then.
 	Overrides []string
 	Files     []byte // JSON object with the digest for each name, or nil

@@ -104,6 +104,7 @@ var Sentences = []Sentence{
 	{"node_names_too_large", "workflow size_kib limit_kib",
 		"the step names of workflow %q have %d KiB; the limit is %d KiB if steps have depends_on_past: shorten them"},
 	{"not_a_workflow_run", "run", "run %s is not a workflow run and cannot be cleared: submit it again"},
+	{"not_resumable", "task", "task %s cannot be resumed, because its record is no longer stored: retry it from the start"},
 	{"not_retryable", "task", "task %s has not failed, or was already retried"},
 	{"overlap_refused", "run schedule", "run %s of schedule %q is still running and its overlap policy allows no second run: wait for it or cancel it"},
 	{"overlap_unknown", "overlap", "overlap %d is unknown"},

@@ -1,5 +1,7 @@
 package queue
 
+import "cmp"
+
 // View is a task as readers see it, finished or not. It is part of the stored record, except for the fields that are computed for readers.
 type View struct {
 	ID ID
@@ -51,9 +53,13 @@ type View struct {
 	UnreadSignals []string
 	// Resumes counts how many times the task was deferred.
 	Resumes uint32
-	// Durable reports that the task's current call, or the call that failed, has waited or made an exactly_once commit.
+	// Durable reports that the task's current call has waited or made an exactly_once commit.
 	// Starting it again would repeat finished work.
-	Durable bool
+	Durable bool `codec:"-"`
+	// ResumePoint is set for a failed task that had waited or committed.
+	ResumePoint *ResumePoint
+	// BegunBy is set if the task resumes a failed call. It is the task that ran the call's first line.
+	BegunBy ID
 	// Retries counts the retries of an unfinished task.
 	Retries uint32 `codec:"-"`
 	// Decisions counts the leader's decisions about a workflow's node.
@@ -65,6 +71,17 @@ type View struct {
 	// Progress is the last progress report of the current attempt, one JSON
 	// text. Only nodes that observe the attempt have it.
 	Progress []byte `codec:"-"`
+}
+
+// CallID returns the id to which the task's records belong.
+func (v *View) CallID() ID { return cmp.Or(v.BegunBy, v.ID) }
+
+// ResumePoint describes the last wait or commit of a failed durable function.
+type ResumePoint struct {
+	Waited          bool
+	Committed       bool  // after that wait, if there was one
+	StartedChildren bool  // after that wait, in the attempt that failed
+	Until           int64 // until when the call can be resumed; 0 if it never could, such as after it had returned
 }
 
 // WaitsForDecision is the value of [View.WaitsFor] for a workflow's node that

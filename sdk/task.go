@@ -315,9 +315,9 @@ func Result[T any](t *wire.Task) (T, error) {
 
 // Retry runs a failed task or a dead letter again as a new task; the original keeps its result.
 // If the task is a step of a workflow run, the step is cleared instead.
-// version selects the version of the task's module, and 0 means the current one.
-func (s *TaskService) Retry(ctx context.Context, id string, version uint32) (*wire.TaskRetry, error) {
-	return exchange[wire.TaskRetry](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/retry", wire.RetryOne{Version: version})
+// A durable function that has waited or committed needs how.Resume or how.FromStart.
+func (s *TaskService) Retry(ctx context.Context, id string, how wire.RetryOne) (*wire.TaskRetry, error) {
+	return exchange[wire.TaskRetry](ctx, s.client, http.MethodPost, "/tasks/"+escape(id)+"/retry", how)
 }
 
 // RetryMany retries the failed tasks that match, up to a limit. If More is set in the

@@ -55,6 +55,7 @@ var Problems = map[string]Problem{
 	wire.CodeModuleStopped:    {409, "Module stopped"},
 	wire.CodeQuota:            {429, "Quota of the namespace used up"},
 	wire.CodeNoSecretsKey:     {422, "No key for secrets"},
+	wire.CodeChoiceRequired:   {409, "Choose resume or from_start"},
 	wire.CodeAlreadyEnded:     {409, "Already finished"},
 	wire.CodeRunning:          {409, "Still running"},
 	wire.CodeNameTaken:        {409, "Name already in use"},

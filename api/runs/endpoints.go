@@ -123,11 +123,12 @@ func (h *Handlers) RetryEndpoints() []endpoint.Endpoint {
 		{Method: "POST", Path: "/v1/tasks/:id/retry", Do: h.retryTask, Tag: "tasks", Needs: auth.Submit, Summary: "Retry a failed task",
 			About: "The result of a task never changes, so a new task runs the same call. The failed one shows it as retried_as. Also replays a dead letter. " +
 				"If the task belongs to a workflow run, its step is cleared with everything downstream, and the run continues. " +
-				"The retry runs the current version of the module, unless the body names another.",
+				"The retry runs the current version of the module, unless the body names another. " +
+				"A durable function that has waited or committed needs resume or from_start.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
 			Body:    endpoint.Of[wire.RetryOne]().AsOptional().WithExample(endpoint.Object{}),
 			Replies: endpoint.Replies(202, "The new task.", endpoint.Of[wire.TaskRetry]()),
-			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
+			Codes:   append([]string{wire.CodeNotFound, wire.CodeChoiceRequired, "stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "POST", Path: "/v1/tasks/retry", Do: h.retryTasks, Tag: "tasks", Needs: auth.Submit, Summary: "Retry all failed tasks that match",
 			About: "Retries failed tasks and dead letters that match all of the given filters and were not retried yet, newest first. " +
 				"One request retries up to limit tasks: if more is true, repeat it. " +
@@ -135,7 +136,7 @@ func (h *Handlers) RetryEndpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
 			Body:    endpoint.Of[wire.RetryMany]().WithExample(endpoint.Object{"task": "etl.load", "since": "12h"}),
 			Replies: endpoint.Replies(200, "The retried tasks.", endpoint.Of[wire.RetriedMany]()),
-			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
+			Codes:   append([]string{wire.CodeNotFound, wire.CodeChoiceRequired, "stage_expired"}, endpoint.SubmitCodes...)},
 		{Method: "POST", Path: "/v1/tasks/dismiss", Do: h.dismissFailures, Tag: "tasks", Needs: auth.Submit, Summary: "Dismiss failures",
 			About: "Dismissed failures leave the overview, and retries by a filter omit them. The tasks stay, and can be retried by their ids. " +
 				"One request dismisses up to 10,000: if more is true, repeat it.",

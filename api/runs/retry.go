@@ -22,7 +22,7 @@ func (h *Handlers) retryTask(req *endpoint.Request) error {
 		return err
 	}
 	_, repeated := req.Earlier()
-	out, err := h.retrier.Task(req.Context, tasks.RetryRequest(req), req.ID, ask.Version)
+	out, err := h.retrier.Task(req.Context, tasks.RetryRequest(req), req.ID, retry.Options(ask))
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,8 @@ func (h *Handlers) retryTasks(req *endpoint.Request) error {
 // selectionOf returns the tasks that a request selects. A repeated request selects none, so that it does not retry
 // tasks that have failed since the first one.
 func (h *Handlers) selectionOf(req *endpoint.Request, ask *wire.RetryMany) (*retry.Selection, error) {
-	s := &retry.Selection{Limit: ask.Limit, Version: ask.Version, DryRun: ask.DryRun}
+	options := retry.Options{Version: ask.Version, Resume: ask.Resume, FromStart: ask.FromStart}
+	s := &retry.Selection{Options: options, Limit: ask.Limit, DryRun: ask.DryRun}
 	if _, repeated := req.Earlier(); repeated && !ask.DryRun {
 		return s, nil
 	}

@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/retry"
+
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -31,7 +32,7 @@ func (h *Handlers) replayDead(req *endpoint.Request) error {
 	}
 	var ids []queue.ID
 	if len(old) > 0 || req.Idempotency != nil {
-		old, ids, err = h.Resubmitter.Resubmit(req.Context, RetryRequest(req), old, 0)
+		old, ids, err = h.Resubmitter.Resubmit(req.Context, RetryRequest(req), old, retry.Options{})
 		if err != nil {
 			return err
 		}

@@ -84,10 +84,11 @@ func (h *Handlers) DeadEndpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged, Query: append([]string{"state", "task", "since", "until"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "A page of tasks.", endpoint.Of[wire.List[wire.Task]]())},
 		{Method: "POST", Path: "/v1/queues/:name/dead/replay", Do: h.replayDead, Tag: "queues", Needs: auth.Submit, Summary: "Replay dead-lettered tasks",
-			About:  "Replays the given tasks, or the newest ones. Each becomes a new task with a new id.",
+			About: "Replays the given tasks, or the newest ones. Each becomes a new task with a new id. " +
+				"For durable functions that have waited or committed, use POST /v1/tasks/retry instead.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: endpoint.Freshness,
 			Body:    endpoint.Of[wire.Replay]().AsOptional().WithExample(endpoint.Object{"limit": 10}),
 			Replies: endpoint.Replies(200, "The replayed tasks and their new ids.", endpoint.Of[wire.Replayed]()),
-			Codes:   append([]string{wire.CodeNotFound, "stage_expired"}, endpoint.SubmitCodes...)},
+			Codes:   append([]string{wire.CodeNotFound, wire.CodeChoiceRequired, "stage_expired"}, endpoint.SubmitCodes...)},
 	}
 }

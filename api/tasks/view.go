@@ -95,6 +95,13 @@ func AppendView(b []byte, v *queue.View) []byte {
 	if !v.RetriedAs.IsZero() {
 		b = endpoint.AppendOptional(b, `,"retried_as":`, v.RetriedAs.String())
 	}
+	if p := v.ResumePoint; p != nil {
+		b = fmt.Appendf(b, `,"resume_point":{"waited":%t,"committed":%t,"started_children":%t`, p.Waited, p.Committed, p.StartedChildren)
+		if p.Until != 0 {
+			b = endpoint.AppendTime(append(b, `,"until":`...), p.Until)
+		}
+		b = append(b, '}')
+	}
 	return appendOptions(b, v)
 }
 

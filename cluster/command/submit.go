@@ -31,6 +31,8 @@ type Call struct {
 	Client *queue.ClientID
 	// RetryOf is the id of the failed task or dead letter that this call runs again, or zero.
 	RetryOf queue.ID
+	// Resume lets the task continue the durable function of RetryOf from its last wait or commit.
+	Resume bool
 	// Blobs lists the digests that the payload references.
 	Blobs []string
 	// Payload is an encoded queue.Payload. The machine does not read it.

@@ -72,6 +72,8 @@ type ClearNodes struct {
 	By string
 	// Code lists the versions with which the run continues instead of the newest.
 	Code Versions
+	// Resume is the failed task of a cleared node whose durable function the node's next task continues, or zero.
+	Resume queue.ID
 }
 
 // EndedRun holds the data that the machine does not keep for an ended run.

@@ -43,7 +43,7 @@ func (r *Replica) Arguments(id queue.ID) (p queue.Payload, err error) {
 }
 
 func (r assembler) payload(id queue.ID) (b []byte, computed bool, err error) {
-	if c := r.machine.Continuation(id); !c.Deferred && !c.Recorded {
+	if c := r.machine.Continuation(id); !c.Deferred && !c.Recorded && c.BegunBy.IsZero() {
 		return r.firstPayload(id)
 	}
 	var c continuation
@@ -63,7 +63,7 @@ func (r assembler) payload(id queue.ID) (b []byte, computed bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	p.Record = c.record
+	p.Record, p.BegunBy = c.record, c.BegunBy
 	return p.Append(nil), computed, nil
 }
 

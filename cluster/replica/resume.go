@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -71,31 +72,31 @@ func (r reader) continuation(id queue.ID) (c continuation, err error) {
 		c.members = fmt.Appendf(nil, `"state":%s,`, or(value, "null"))
 	}
 	if c.Recorded && err == nil {
-		c.record, err = r.store.Get(keys.ByID(keys.KindRecord, id))
+		c.record, err = r.store.Get(keys.ByID(keys.KindRecord, cmp.Or(c.BegunBy, id)))
 	}
 	return c, err
 }
 
-// Record returns the encrypted record of a task's last wait, or that of its last failed attempt.
-func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record queue.OpaqueRecord, ok bool, err error) {
-	kind := byte(keys.KindRecord)
-	if failed {
-		kind = keys.KindFailedRecord
-	}
+// Record returns the encrypted record of a task's last wait, or that of its last failed attempt. call is the id for which it was encrypted.
+func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record queue.OpaqueRecord, call queue.ID, ok bool, err error) {
 	var raw []byte
-	err = r.read(func(r reader) (err error) {
-		_, _, ok, err = r.taskState(namespace, id)
-		raw = nil
-		if ok && (failed || r.machine.Continuation(id).Waited) {
-			raw, err = r.get(keys.ByID(kind, id))
+	err = r.read(func(r reader) error {
+		v, _, found, err := r.taskState(namespace, id)
+		raw, call = nil, v.CallID()
+		switch {
+		case !found:
+		case failed:
+			raw, err = r.get(keys.ByID(keys.KindFailedRecord, id))
+		case r.machine.HasWaited(id):
+			raw, err = r.get(keys.ByID(keys.KindRecord, call))
 		}
 		return err
 	})
 	if raw == nil || err != nil {
-		return record, false, err
+		return record, call, false, err
 	}
 	record, err = queue.DecodeRecord(raw)
-	return record, err == nil, err
+	return record, call, err == nil, err
 }
 
 // resume adds the state and the run results with which a task continues to its

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -197,7 +198,7 @@ func (r *Replica) TaskCheckpoint(id queue.ID, fence queue.Fence) (value []byte, 
 			value = nil
 			return nil
 		}
-		value, err = r.get(keys.TaskCheckpoint(id))
+		value, err = r.get(keys.TaskCheckpoint(cmp.Or(r.machine.Continuation(id).BegunBy, id)))
 		return err
 	})
 	return value, present, err

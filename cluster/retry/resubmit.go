@@ -26,10 +26,10 @@ func NewResubmitter(calls Calls, submitter *submit.Submitter) *Resubmitter {
 	return &Resubmitter{calls: calls, submitter: submitter}
 }
 
-// Resubmit creates a new task for each failed one, or none at all. The tasks run a version of their module, 0 being the
-// newest. If an earlier request had the same idempotency key, both results are those of that request.
-func (r *Resubmitter) Resubmit(ctx context.Context, req Request, failed []queue.ID, version uint32) (retried, created []queue.ID, err error) {
-	batch, err := r.batch(ctx, req.Namespace, failed, version)
+// Resubmit creates a new task for each failed one, or none at all.
+// If an earlier request had the same idempotency key, both results are those of that request.
+func (r *Resubmitter) Resubmit(ctx context.Context, req Request, failed []queue.ID, o Options) (retried, created []queue.ID, err error) {
+	batch, err := r.batch(ctx, req.Namespace, failed, o)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -45,7 +45,7 @@ func (r *Resubmitter) Resubmit(ctx context.Context, req Request, failed []queue.
 	return failed, created, nil
 }
 
-func (r *Resubmitter) batch(ctx context.Context, namespace string, failed []queue.ID, version uint32) (*submit.Batch, error) {
+func (r *Resubmitter) batch(ctx context.Context, namespace string, failed []queue.ID, o Options) (*submit.Batch, error) {
 	batch := r.submitter.RetryBatch(ctx, namespace)
 	for _, id := range failed {
 		task, ok, err := r.calls.Task(namespace, id)
@@ -61,7 +61,11 @@ func (r *Resubmitter) batch(ctx context.Context, namespace string, failed []queu
 				return nil, err
 			}
 		}
-		if err := batch.AddRetry(&task, version); err != nil {
+		own, err := o.forTask(&task.View)
+		if err != nil {
+			return nil, err
+		}
+		if err := batch.AddRetry(&task, own.Version, own.Resume); err != nil {
 			return nil, err
 		}
 	}

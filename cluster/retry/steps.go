@@ -66,7 +66,8 @@ type clearing struct {
 	nodes   []uint32
 	named   string // the node that the request names, if any
 	options wire.Clear
-	module  string // that options.Version refers to; empty for the workflow's module
+	module  string   // that options.Version refers to; empty for the workflow's module
+	resume  queue.ID // see command.ClearNodes
 	idem    *command.Idempotency
 }
 
@@ -194,7 +195,7 @@ func (r *Retrier) clear(req Request, v *workflow.RunProgress, c *clearing) (*wir
 			return nil, err
 		}
 	}
-	set := &command.ClearNodes{Nodes: c.nodes, DecisionState: repeat.DecisionState(), Idem: c.idem}
+	set := &command.ClearNodes{Nodes: c.nodes, DecisionState: repeat.DecisionState(), Resume: c.resume, Idem: c.idem}
 	var module command.Document
 	switch name := cmp.Or(c.module, doc.Module); {
 	case name != "":

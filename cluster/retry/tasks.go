@@ -13,8 +13,11 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Task retries one failed task with a version of its module, 0 being the newest.
-func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, version uint32) (*wire.TaskRetry, error) {
+// Task retries one failed task.
+func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, o Options) (*wire.TaskRetry, error) {
+	if err := o.check(); err != nil {
+		return nil, err
+	}
 	task, ok, err := r.state.TaskState(req.Namespace, id)
 	switch {
 	case err != nil:
@@ -35,17 +38,17 @@ func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, version ui
 	case !f.parent.IsZero():
 		return nil, r.refuseChildRetry(req.Namespace, f)
 	case !f.step.IsZero():
-		return r.taskOfStep(req, f, version)
+		return r.taskOfStep(req, f, o)
 	}
-	if _, _, err := r.resubmitter.Resubmit(ctx, req, []queue.ID{id}, version); err != nil {
+	if _, _, err := r.resubmitter.Resubmit(ctx, req, []queue.ID{id}, o); err != nil {
 		return nil, err
 	}
 	return r.replacement(req.Namespace, id)
 }
 
 // taskOfStep retries one task of a workflow run.
-func (r *Retrier) taskOfStep(req Request, f failure, version uint32) (*wire.TaskRetry, error) {
-	cleared, err := r.retryStep(req, f, wire.Clear{Version: version}, req.Idempotency)
+func (r *Retrier) taskOfStep(req Request, f failure, o Options) (*wire.TaskRetry, error) {
+	cleared, err := r.retryStep(req, f, o, false, req.Idempotency)
 	switch {
 	case errors.Is(err, errStepReplaced):
 		return nil, submit.Refuse(wire.CodeConflict, "task %s cannot be retried: its step has since been retried or marked", f.task)
@@ -82,15 +85,18 @@ func (r *Retrier) replacement(namespace string, failed queue.ID) (*wire.TaskRetr
 
 // Selection says which failed tasks to retry, and how.
 type Selection struct {
-	IDs     []queue.ID
-	Filter  *queue.FailureFilter // instead of IDs
-	Limit   int                  // of the tasks that Filter selects
-	Version uint32               // of the tasks' module; 0 means the newest
-	DryRun  bool
+	Options
+	IDs    []queue.ID
+	Filter *queue.FailureFilter // instead of IDs
+	Limit  int                  // of the tasks that Filter selects
+	DryRun bool
 }
 
 // Tasks retries the selected tasks. It leaves out those in child runs, and returns an error if there are no others.
 func (r *Retrier) Tasks(ctx context.Context, req Request, s *Selection) (*wire.RetriedMany, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
 	found, err := r.find(ctx, req.Namespace, s)
 	if err != nil {
 		return nil, err
@@ -106,20 +112,23 @@ func (r *Retrier) Tasks(ctx context.Context, req Request, s *Selection) (*wire.R
 	var standalone, created []queue.ID
 	var ofSteps []failure
 	for _, f := range found.failures {
+		if _, err := s.forFailure(f); err != nil { // before any step is cleared
+			return nil, err
+		}
 		if f.step.IsZero() {
 			standalone = append(standalone, f.task)
 		} else {
 			ofSteps = append(ofSteps, f)
 		}
 	}
-	out, err := r.retrySteps(req, ofSteps, wire.Clear{Version: s.Version, DryRun: s.DryRun})
+	out, err := r.retrySteps(req, ofSteps, s.Options, s.DryRun)
 	if err != nil {
 		return nil, err
 	}
 	if s.DryRun {
-		_, err = r.resubmitter.batch(ctx, req.Namespace, standalone, s.Version) // only to report its errors
+		_, err = r.resubmitter.batch(ctx, req.Namespace, standalone, s.Options) // only to report its errors
 	} else if len(standalone) > 0 || req.isRepeated() {
-		standalone, created, err = r.resubmitter.Resubmit(ctx, req, standalone, s.Version)
+		standalone, created, err = r.resubmitter.Resubmit(ctx, req, standalone, s.Options)
 	}
 	if err != nil {
 		return nil, err
@@ -202,7 +211,7 @@ func checkOneModule(failures []failure) error {
 }
 
 // retrySteps clears the step of each failure. The items of a map share their step, which is cleared only once.
-func (r *Retrier) retrySteps(req Request, failures []failure, options wire.Clear) (*wire.RetriedMany, error) {
+func (r *Retrier) retrySteps(req Request, failures []failure, o Options, dryRun bool) (*wire.RetriedMany, error) {
 	out := &wire.RetriedMany{IDs: []string{}, Runs: []string{}}
 	tried, cleared := map[queue.ID]bool{}, map[queue.ID]bool{}
 	for _, f := range failures {
@@ -210,7 +219,7 @@ func (r *Retrier) retrySteps(req Request, failures []failure, options wire.Clear
 			continue
 		}
 		tried[f.step] = true
-		result, err := r.retryStep(req, f, options, req.Idempotency.In("tasks/"+f.step.String()+"/retry"))
+		result, err := r.retryStep(req, f, o, dryRun, req.Idempotency.In("tasks/"+f.step.String()+"/retry"))
 		switch {
 		case errors.Is(err, errStepReplaced): // for example, because this request has cleared a step upstream of it
 			continue
@@ -243,7 +252,7 @@ var (
 )
 
 // retryStep clears the step of a failure with everything downstream.
-func (r *Retrier) retryStep(req Request, f failure, options wire.Clear, idem *command.Idempotency) (*wire.Cleared, error) {
+func (r *Retrier) retryStep(req Request, f failure, o Options, dryRun bool, idem *command.Idempotency) (*wire.Cleared, error) {
 	v, err := r.progress(req.Namespace, f.step.Run())
 	if err != nil {
 		return nil, err
@@ -256,7 +265,15 @@ func (r *Retrier) retryStep(req Request, f failure, options wire.Clear, idem *co
 		return nil, errStepRunning
 	}
 	nodes := clearable(v, append([]uint32{n}, v.Graph.Descendants(n)...), false)
-	return r.clear(req, v, &clearing{nodes: nodes, named: v.Nodes[n].Name, options: options, module: f.module, idem: idem})
+	o, err = o.forFailure(f)
+	if err != nil {
+		return nil, err
+	}
+	c := &clearing{nodes: nodes, named: v.Nodes[n].Name, options: wire.Clear{Version: o.Version, DryRun: dryRun}, module: f.module, idem: idem}
+	if o.Resume {
+		c.resume, c.module = f.step, f.durable.Spec.Module
+	}
+	return r.clear(req, v, c)
 }
 
 // nodeOf returns the node for which a run has created a task, or workflow.NoNode.
@@ -274,6 +291,8 @@ type failure struct {
 	step queue.ID
 	// parent is set if the step's run is a child workflow. It is the task of the step that has started that run.
 	parent queue.ID
+	// durable is the outermost of the tasks that would run again which has waited or committed, or nil.
+	durable *queue.View
 }
 
 // maxAncestors limits how many runs above a task locate looks at.
@@ -286,10 +305,13 @@ func (r *Retrier) locate(namespace string, task *queue.View) (failure, error) {
 	if task.Spec.Module != queue.Builtin {
 		f.module = task.Spec.Module
 	}
+	if task.ResumePoint != nil {
+		f.durable = task
+	}
 	if task.Run.IsZero() {
 		return f, nil
 	}
-	current := task.ID
+	current, durable := task.ID, f.durable
 	for range maxAncestors {
 		run, ok, err := r.state.Run(namespace, current.Run())
 		if err != nil || !ok {
@@ -300,7 +322,7 @@ func (r *Retrier) locate(namespace string, task *queue.View) (failure, error) {
 			return f, err
 		}
 		if run.Workflow != "" {
-			f.step = current
+			f.step, f.durable = current, durable
 			if hasParent && parent.Spec.IsNode() {
 				f.parent = parent.ID
 			}
@@ -309,6 +331,9 @@ func (r *Retrier) locate(namespace string, task *queue.View) (failure, error) {
 		affectsParent := hasParent && (parent.Spec.IsNode() || parent.State == queue.Failure)
 		if !affectsParent || parent.Run.IsZero() {
 			return f, nil
+		}
+		if parent.ResumePoint != nil {
+			durable = &parent
 		}
 		mapWasCleared := run.Kind == command.KindItems && (!parent.RetriedAs.IsZero() || parent.State == queue.Revoked)
 		if !mapWasCleared {

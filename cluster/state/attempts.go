@@ -1,6 +1,8 @@
 package state
 
 import (
+	"cmp"
+
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
@@ -63,7 +65,7 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 		if t.spec.AckEarly || end.Revoked || undeliverable { // no other attempt will take its number
 			as.saveAttempt(t.id, t.ended()+1, worker, o)
 			as.attachBlobs(t, r.Blobs)
-			as.children.start(t, r)
+			as.children.start(t, r, false)
 		}
 		o.Error.Type = queue.ErrWorkerLost
 		as.sessions.releaseLostAssignment(t, worker, true, o)
@@ -165,7 +167,7 @@ func (as *attempts) grantRequests(t *task, r *command.TaskResult, end *queue.Att
 	if next := end.Verdict(); next == queue.ActionPostpone || next == queue.ActionRollBack { // the next attempt requests them again
 		return nil
 	}
-	refusal := as.children.start(t, r)
+	refusal := as.children.start(t, r, end.Rejection != nil)
 	if !o.OK || end.Rejection != nil {
 		return nil
 	}
@@ -287,7 +289,7 @@ func (as *attempts) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Re
 		as.tasks.dropTaskCheckpoint(t)
 		return command.Result{}
 	}
-	as.entry.Put(keys.TaskCheckpoint(t.id), c.Value)
+	as.entry.Put(keys.TaskCheckpoint(t.ref().call), c.Value)
 	if t.flags&flagTaskCheckpoint == 0 {
 		t.flags |= flagTaskCheckpoint
 		as.dirty.task(t)
@@ -325,12 +327,13 @@ func (as *attempts) saveReplayLog(c *command.SaveRecord) command.Result {
 	if refused := as.admission.admitReplayLog(t.spec.Namespace, &f.record, &c.Record); refused != nil {
 		return *refused
 	}
-	f.record.replace(as.ledger, t, keys.KindRecord, &c.Record)
+	f.record.replace(as.ledger, t.spec.Namespace, t.ref().call, keys.KindRecord, &c.Record)
 	if f.wait != nil {
 		f.wait.fixed = true
 	}
 	if f.commits.report(c.Record.Commits) {
 		t.madeProgress()
 	}
-	return command.Result{IDs: []queue.ID{t.id}, Version: f.commits.series}
+	f.markerID = cmp.Or(f.markerID, as.runTable.lineageOf(t.ref()))
+	return command.Result{IDs: []queue.ID{f.markerID}, Version: f.commits.series}
 }

@@ -172,6 +172,7 @@ func (cp *checkpointer) liveRecord(t *task) []byte {
 		live.CallBlobs = x.callBlobs
 		live.Deferral = x.deferral.record()
 		live.Decision = x.decision.record()
+		live.TakesOver = x.takesOver
 		live.Continuation = x.continuation.toRecord()
 		live.Cancellation = x.cancellation.record()
 		if x.stage != nil {

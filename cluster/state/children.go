@@ -2,6 +2,8 @@ package state
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -37,8 +39,8 @@ func (b *childBatch) add(id queue.ID, refused *command.Result) {
 }
 
 // start starts the children of an attempt. One that is refused does not affect the others.
-// It returns the error of the first such child.
-func (cs *children) start(t *task, r *command.TaskResult) *queue.Error {
+// It returns the error of the first such child. rejected reports that the cluster has rejected the attempt's other requests.
+func (cs *children) start(t *task, r *command.TaskResult, rejected bool) *queue.Error {
 	if len(r.Runs)+len(r.Workflows) == 0 && r.StagedParts == 0 {
 		return r.ChildError
 	}
@@ -57,10 +59,18 @@ func (cs *children) start(t *task, r *command.TaskResult) *queue.Error {
 	}
 
 	o := &r.Outcome
-	for _, id := range b.started {
+	fails := !o.OK || rejected || b.refusal != nil
+	parent, calls, earlier := cs.runTable.lineageOf(t.ref()), t.ended(), uint32(0)
+	if f := t.extra.continuationOrNil(); f != nil {
+		calls, earlier = calls-f.skipped, f.children
+		f.children += uint32(len(b.started))
+		f.startedChildren = f.startedChildren || len(b.started) > 0
+	}
+	for i, id := range b.started {
 		child := cs.runTable.byID[id]
-		if o.Waits() {
-			child.holder, child.ofFunction = t.id, true
+		child.lineage = descend(parent, "", calls, earlier+uint32(i))
+		if o.Waits() || fails && t.extra.isDurable() { // a failed call can be resumed
+			child.holder, child.ofFunction = t.ref().call, true
 		}
 		// The only child of a task that has returned takes its place. Only the quota of descendants limits such a sequence.
 		if o.OK && o.Defer == nil && len(b.started) == 1 && child.tasks == 1 {
@@ -119,7 +129,7 @@ func (cs *children) codeAbove(t taskRef) runCode {
 func (cs *children) control(t taskRef, d *queue.Deferral) *queue.Error {
 	var refused *command.Result
 	if r := cs.runTable.byID[d.CancelRun]; r != nil { // otherwise it has ended
-		if r.starter() == t.id {
+		if r.starter() == t.call {
 			cs.runs.cancelRun(r)
 		} else {
 			refused = command.Refuse(command.CodeConflict, "not_a_child", r.id)
@@ -140,4 +150,22 @@ func (cs *children) send(namespace string, s *queue.Signal) *command.Result {
 		return &result
 	}
 	return nil
+}
+
+// lineageOf returns a name of a task that survives a restore from a backup. A parent that is restored starts its
+// children again with new ids, so a child is named after its parent and its place among its siblings.
+func (rt *runTable) lineageOf(t taskRef) queue.ID {
+	if r := rt.runOf(t); r != nil && !r.lineage.IsZero() {
+		return descend(r.lineage, t.spec.name, t.id.Ordinal())
+	}
+	return t.id
+}
+
+func descend(parent queue.ID, name string, place ...uint32) queue.ID {
+	b := parent[:]
+	for _, n := range place {
+		b = binary.BigEndian.AppendUint32(b, n)
+	}
+	sum := sha256.Sum256(append(b, name...))
+	return queue.ID(sum[:len(parent)])
 }

@@ -33,6 +33,9 @@ func (rt *runTable) rootOf(t taskRef) queue.ID {
 // adopt makes r a child run of the task t.
 func (rt *runTable) adopt(t *task, r *run) {
 	r.parent, r.depth = t.id, rt.depthBelow(t.ref())
+	if call := t.ref().call; call != t.id {
+		r.holder = call
+	}
 	rt.dirty.run(r)
 	if parent := rt.runOf(t.ref()); parent != nil {
 		r.paused, r.ofFunction = r.paused || parent.paused && t.extra.cancelling() == nil, parent.ofFunction

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/queue"
 )
 
@@ -82,4 +83,75 @@ func TestFunction_numbersOnlySeriesWithCommits(t *testing.T) {
 		r.sleeps()
 		r.sleeps()
 	}
+}
+
+// retriedAs retries the failed function by hand, and continues with the new task.
+func (r *functionRig) retriedAs(n byte, resume bool) command.Code {
+	a := r.submit(n, func(_ *queue.Spec, c *command.Call) { c.RetryOf, c.Resume = r.id, resume })
+	r.reload()
+	r.id = id(n)
+	return a.Results[0].Code
+}
+
+func TestFailedCall_isResumedWithAllThatItHad(t *testing.T) {
+	r := newFunctionRig(t)
+	r.do(&command.SaveTaskCheckpoint{ID: r.id, Fence: r.state(1).Fence, Value: []byte("7")})
+	r.signal("a", "1")
+	r.signal("b", "2")
+	r.waits(forSignals, 1)
+	r.fails(queue.Error{Type: "E"})
+	r.finish(childID(1).Plus(1), done("1"))
+	r.after(resumableFor / 2)
+	r.retriedAs(2, true)
+	r.want("a=1")
+	r.waits(forSignals)
+	for range queue.DefaultMaxDeliveries { // so that it becomes a dead letter
+		r.fails(queue.Error{Type: queue.ErrCrashed})
+	}
+	r.retriedAs(3, true)
+	r.want("b=2")
+	if keeps, _ := r.m.HasTaskCheckpoint(r.id, r.state(3).Fence); !keeps || !r.stored(keys.EndedRun(childID(1))) {
+		t.Error("the checkpoint or the child's result is lost")
+	}
+	r.waits(forSignals)
+	r.do(&command.SignalTask{Namespace: "default", ID: id(1), Name: "a", Value: []byte("3")})
+	r.want("a=3")
+	r.finish(r.id, done("1"))
+	r.id = id(1)
+	r.wantNothingLeft()
+}
+
+func TestFailedCall_isDeleted(t *testing.T) {
+	for name, end := range map[string]func(*functionRig){
+		"expired":        func(r *functionRig) { r.after(resumableFor) },
+		"from the start": func(r *functionRig) { r.retriedAs(2, false); r.want("first line"); r.finish(r.id, done("1")) },
+		"with its task": func(r *functionRig) {
+			r.do(&command.DeleteFinished{Namespace: "default", Tasks: []command.FinishedTask{{ID: r.id, Attempts: 2}}})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newFunctionRig(t)
+			r.signal("a", "1")
+			r.waits(forSignals)
+			r.fails(queue.Error{Type: "E"})
+			end(r)
+			r.id = id(1)
+			if r.m.Referenced("code") || r.retriedAs(3, true) != command.CodeConflict {
+				t.Error("the call is still there")
+			}
+			r.id = id(1)
+			r.wantNothingLeft()
+		})
+	}
+}
+
+func TestFailedCall_endsAsRevokedAfterItsCleanup(t *testing.T) {
+	r := newFunctionRig(t)
+	r.waits(forSignals)
+	r.revoke()
+	r.fails(queue.Error{Type: "E"})
+	r.retriedAs(2, true)
+	r.want("cancelled")
+	r.finish(r.id, done("1"))
+	r.want("revoked")
 }

@@ -62,7 +62,7 @@ func (g *generator) functionCommand() command.Command {
 		return g.nothing()
 	}
 	a := rapid.SampledFrom(all).Draw(g.t, "function")
-	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "revoke", "revoke", "start", "stage", "version") {
+	switch namespace := a.Spec.Namespace; g.pick("what", "signal", "signal", "save", "retry", "revoke", "revoke", "start", "stage", "version") {
 	case "stage":
 		if len(g.held) > 0 {
 			a = g.held[0]
@@ -78,6 +78,9 @@ func (g *generator) functionCommand() command.Command {
 		return &command.SignalTask{Namespace: namespace, ID: a.ID, Name: g.pick("signal", "a", "b"), Value: []byte("1")}
 	case "save":
 		return &command.SaveRecord{ID: a.ID, Fence: a.Fence, Record: *g.record()}
+	case "retry":
+		call := command.Call{ID: g.runID().Plus(1), RetryOf: a.ID, Resume: g.flip("resume")}
+		return &command.Submit{Namespace: namespace, Calls: command.Calls{Specs: []queue.Spec{*a.Spec}, List: []command.Call{call}}}
 	case "start":
 		return &command.Submit{Namespace: namespace, Runs: []command.NewRun{g.newRun(namespace)}, Holder: a.ID}
 	default:
@@ -107,6 +110,19 @@ func (w *goldenWriter) function() {
 	late.Outcome = queue.Outcome{OK: true, Interruption: queue.ErrRevoked, ChildrenBlob: "sha256:0d"}
 	w.attempt(&command.Complete{Results: []command.TaskResult{late}}, &command.Decide{ID: id, Version: 1},
 		&command.Stage{Namespace: storySpace, Stage: id, Children: true})
+	run := w.id()
+	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "durable", Digest: "1", Body: []byte("{}"),
+		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 1e12},
+		Graph:    &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}, Nodes: []command.GraphNode{step("a")}}})
+	id, a = run.Plus(1), w.do(&command.StartRun{Namespace: storySpace, Workflow: "durable", ID: run})
+	w.do(&command.SaveRecord{ID: id, Fence: a.Effects.Assigned[0].Fence, Record: record})
+	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap}})
+	a = w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Ended: endedOf(w.sink, w.m, run), Resume: id})
+	id = a.Effects.Assigned[0].ID
+	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap}})
+	retry := command.Call{ID: w.id(), RetryOf: id, Resume: true}
+	id, a = retry.ID, w.do(&command.Submit{Namespace: storySpace, Calls: command.Calls{Specs: []queue.Spec{*a.Effects.Assigned[0].Spec}, List: []command.Call{retry}}})
+	end(queue.Outcome{OK: true})
 	stage := w.id()
 	w.do(&command.Stage{Namespace: storySpace, Stage: stage}, &command.SubmitStaged{Namespace: storySpace, Stage: stage, Parts: 1, Holder: id})
 	w.attempt(&command.SaveRecord{ID: id}, &command.SignalTask{ID: id}, &command.EndSession{Session: s})

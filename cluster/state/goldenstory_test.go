@@ -186,6 +186,11 @@ func (w *goldenWriter) suspension() {
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Suspend: &command.Suspend{Open: true}})
 	w.do(&command.Answer{Namespace: storySpace, Run: run, Task: run.Plus(1), By: "ann", Skip: true, Request: command.RequestDigest(nil)})
+	run = w.id()
+	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
+	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1,
+		Suspend: &command.Suspend{Starts: []command.StartRun{{Namespace: storySpace, Workflow: "waits", ID: w.id()}}}})
+	w.do(&command.ControlWorkflowRuns{Namespace: storySpace, Workflow: "waits", Action: command.ActionCancel})
 	run = w.id() // the leader's errors can have reasons, too
 	w.do(&command.StartRun{Namespace: storySpace, Workflow: "waits", ID: run})
 	w.do(&command.Decide{ID: run.Plus(1), Resumes: 1, Outcome: queue.Outcome{Error: queue.NewError(queue.ErrDependency, "replacement_cancelled", run)}})

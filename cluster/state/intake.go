@@ -15,14 +15,15 @@ import (
 // the events of assets.
 type intake struct {
 	*ledger
-	taskTable *taskTable
-	runTable  *runTable
-	assets    *asset.Store
-	throttles *throttle.Keys
-	queues    *queues
-	admission *admission
-	tasks     *tasks
-	runs      *runs
+	taskTable   *taskTable
+	runTable    *runTable
+	failedCalls *failedCalls
+	assets      *asset.Store
+	throttles   *throttle.Keys
+	queues      *queues
+	admission   *admission
+	tasks       *tasks
+	runs        *runs
 }
 
 // submit creates all tasks and runs of a command, or none.
@@ -60,7 +61,7 @@ func (in *intake) submit(c *command.Submit) command.Result {
 		in.tasks.start(t)
 	}
 	for _, r := range runs {
-		r.holder = c.Holder
+		r.holder = in.taskTable.callOf(c.Holder)
 		in.runs.beginRun(r)
 	}
 	in.idem.Remember(c.Namespace, c.Idem, idsOf(c))
@@ -99,6 +100,9 @@ func (in *intake) admit(namespace string, calls *command.Calls) *command.Result 
 		if !call.RetryOf.IsZero() {
 			if !in.admission.canRetry(call.RetryOf) || retried[call.RetryOf] {
 				return command.Refuse(command.CodeConflict, "not_retryable", call.RetryOf)
+			}
+			if call.Resume && !in.failedCalls.has(namespace, call.RetryOf) {
+				return command.Refuse(command.CodeConflict, "not_resumable", call.RetryOf)
 			}
 			retried[call.RetryOf] = true
 		}

@@ -171,7 +171,7 @@ func (in *intake) submitStaged(c *command.SubmitStaged) command.Result {
 		ids = append(ids, t.id)
 	}
 	for _, r := range g.runs {
-		ids, r.holder = append(ids, r.id), c.Holder
+		ids, r.holder = append(ids, r.id), in.taskTable.callOf(c.Holder)
 		in.dirty.run(r)
 	}
 	in.timers.unstage(g)

@@ -25,20 +25,21 @@ import (
 // loader rebuilds the memory of an empty machine from its records.
 type loader struct {
 	*ledger
-	taskTable *taskTable
-	runTable  *runTable
-	assets    *asset.Store
-	audit     *audit.Log
-	keyValues *keyvalue.Store
-	lost      *lost.Workers
-	throttles *throttle.Keys
-	queues    *queues
-	admission *admission
-	runs      *runs
-	workflows *workflows
-	sessions  *sessions
-	schedules *schedules
-	documents *documents
+	taskTable   *taskTable
+	runTable    *runTable
+	failedCalls *failedCalls
+	assets      *asset.Store
+	audit       *audit.Log
+	keyValues   *keyvalue.Store
+	lost        *lost.Workers
+	throttles   *throttle.Keys
+	queues      *queues
+	admission   *admission
+	runs        *runs
+	workflows   *workflows
+	sessions    *sessions
+	schedules   *schedules
+	documents   *documents
 }
 
 // Scan calls fn for each stored record whose key starts with prefix, in key
@@ -66,6 +67,7 @@ func (ld *loader) load(scan Scan) error {
 		{keys.KindFamily, ld.runTable.loadFamily},
 		{keys.KindItems, ld.runTable.loadItems},
 		{keys.KindHeldRun, ld.runTable.loadHeldRun},
+		{keys.KindFailedCall, ld.failedCalls.load},
 		{keys.KindPast, ld.runTable.loadPast},
 		{keys.KindLive, func(_, v []byte) error {
 			t, err := ld.loadTask(v, sessions)
@@ -337,12 +339,16 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 			debounce: r.DebounceKey, since: live.Since, shadow: r.Shadow, client: r.Client,
 			blobs: live.Blobs, callBlobs: live.CallBlobs, stage: ld.taskTable.stages[live.Stage], retryOf: r.RetryOf, retriedAs: r.RetriedAs,
 			lastError: r.Error, worker: r.Worker, started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage,
+			begunBy: r.BegunBy, resumePoint: r.ResumePoint, takesOver: live.TakesOver,
 			resumes: r.Resumes, deferral: live.Deferral.restore(), decision: live.Decision.restore(),
 		}
 	}
 	if live.Continuation != nil {
 		t.ensureExtra().continuation = live.Continuation.restore()
 		t.extra.continuation.count(ld.ledger, r.Spec.Namespace)
+		if !r.BegunBy.IsZero() {
+			ld.taskTable.resumers[r.BegunBy] = t
+		}
 	}
 	if stored := live.Cancellation; stored != nil {
 		c := t.ensureCancellation()

@@ -370,6 +370,7 @@ func (m *Machine) runTimers(skip *Isolation) {
 		m.timers.unstage(g)
 		m.intake.drop(g)
 	}
+	m.failedCalls.sweep()
 	m.blobs.Sweep(m.runTable.holds)
 	m.queues.dropIdle()
 	m.idem.Sweep()

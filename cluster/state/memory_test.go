@@ -2,10 +2,12 @@ package state
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/limit"
 	"github.com/windrow-dev/windrow/queue/match"
 )
@@ -46,7 +48,7 @@ func memoryOf(m *Machine) string {
 			if x := t.extra; x != nil && x.cancellation != nil {
 				fmt.Fprintf(&b, "    cancellation %x timer %v\n", codec.Encode(x.cancellation.record()), x.cancellation.pos >= 0)
 			}
-			for _, h := range m.runTable.heldBy[t.id] {
+			for _, h := range m.runTable.heldBy[t.ref().call] {
 				fmt.Fprintf(&b, "    holds %+v\n", h)
 			}
 			if c := t.Claim; c != nil {
@@ -71,6 +73,11 @@ func memoryOf(m *Machine) string {
 		fmt.Fprintf(&b, "approval %+v\n", v)
 	}
 	fmt.Fprintf(&b, "tied %v, %d cancel timers\n", m.runTable.tied, m.timers.cancellations.Len())
+	for _, id := range slices.SortedFunc(maps.Keys(m.failedCalls.byOwner), queue.ID.Compare) {
+		c := m.failedCalls.byOwner[id]
+		fmt.Fprintf(&b, "failed call %s of %s until %d %v %v\n", c.id, id, c.due, c.continuation.inbox, c.continuation.commits)
+	}
+	fmt.Fprintf(&b, "resumed calls %v\n", slices.SortedFunc(maps.Keys(m.taskTable.resumers), queue.ID.Compare))
 	debouncesOf(m, &b)
 	spacesOf(m, &b)
 	runsOf(m, &b)

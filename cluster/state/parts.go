@@ -33,6 +33,7 @@ type parts struct {
 
 	queues       queues
 	admission    admission
+	failedCalls  failedCalls
 	tasks        tasks
 	runs         runs
 	workflows    workflows
@@ -68,20 +69,21 @@ func (p *parts) init(e entry.Entry, max limits) {
 		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable,
 		queues: &p.queues,
 	}
+	p.failedCalls = newFailedCalls(lg, &p.taskTable, &p.runTable)
 	p.tasks = tasks{
-		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable,
+		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, failedCalls: &p.failedCalls,
 		queues: &p.queues, admission: &p.admission, runs: &p.runs,
 	}
 	p.runs = runs{
-		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, assets: &p.assets,
+		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, failedCalls: &p.failedCalls, assets: &p.assets,
 		queues: &p.queues, admission: &p.admission, tasks: &p.tasks, workflows: &p.workflows, schedules: &p.schedules,
 	}
 	p.workflows = workflows{
-		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable,
+		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, failedCalls: &p.failedCalls,
 		queues: &p.queues, admission: &p.admission, tasks: &p.tasks, runs: &p.runs,
 	}
 	p.intake = intake{
-		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, assets: &p.assets, throttles: &p.throttles,
+		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, failedCalls: &p.failedCalls, assets: &p.assets, throttles: &p.throttles,
 		queues: &p.queues, admission: &p.admission, tasks: &p.tasks, runs: &p.runs,
 	}
 	p.decisions = decisions{
@@ -118,7 +120,7 @@ func (p *parts) init(e entry.Entry, max limits) {
 		queues: &p.queues, sessions: &p.sessions,
 	}
 	p.loader = loader{
-		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable,
+		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, failedCalls: &p.failedCalls,
 		assets: &p.assets, audit: &p.audit, keyValues: &p.keyValues, lost: &p.lost, throttles: &p.throttles,
 		queues: &p.queues, admission: &p.admission, runs: &p.runs, workflows: &p.workflows, sessions: &p.sessions,
 		schedules: &p.schedules, documents: &p.documents,
@@ -142,7 +144,7 @@ func newReaders(mu *sync.RWMutex, p *parts) readers {
 	var r readers
 	lg := &p.ledger
 	r.taskReader = taskReader{
-		ledger: lg, taskTable: &p.taskTable, mu: mu,
+		ledger: lg, taskTable: &p.taskTable, failedCalls: &p.failedCalls, mu: mu,
 		queues: &p.queues, admission: &p.admission, sessions: &p.sessions,
 	}
 	r.runReader = runReader{

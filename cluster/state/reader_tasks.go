@@ -18,11 +18,12 @@ import (
 // taskReader answers reads of tasks, queues and workers. It is safe for concurrent use.
 type taskReader struct {
 	*ledger
-	taskTable *taskTable
-	mu        *sync.RWMutex
-	queues    *queues
-	admission *admission
-	sessions  *sessions
+	taskTable   *taskTable
+	failedCalls *failedCalls
+	mu          *sync.RWMutex
+	queues      *queues
+	admission   *admission
+	sessions    *sessions
 }
 
 // Task returns an unfinished or dead-lettered task. Finished tasks are in the
@@ -469,6 +470,9 @@ func (rd *taskReader) Continuation(id queue.ID) (c Continuation) {
 	}
 	f := cmp.Or(t.extra.continuationOrNil(), &continuation{})
 	c = Continuation{Namespace: t.spec.Namespace, Deferred: t.extra.deferrals() > 0, Recorded: f.record.size > 0}
+	if t.extra != nil {
+		c.BegunBy = t.extra.begunBy
+	}
 	if w := f.wait; w != nil {
 		c.Waited = true
 		c.Runs = w.runs
@@ -476,7 +480,7 @@ func (rd *taskReader) Continuation(id queue.ID) (c Continuation) {
 		c.Cancelled = w.cancelled
 		c.Refusal = w.refusal
 		if i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return s.number == w.signal }); i >= 0 {
-			c.Signal, c.SignalKey = f.inbox[i].name, keys.Signal(id, w.signal)
+			c.Signal, c.SignalKey = f.inbox[i].name, keys.Signal(t.ref().call, w.signal)
 		}
 	}
 	return c
@@ -501,4 +505,15 @@ func (rd *taskReader) LacksQuota(id queue.ID, tasks, bytes int64) bool {
 	defer rd.mu.RUnlock()
 	t := rd.taskTable.byID[id]
 	return t != nil && rd.admission.admitNodeRuns(t, quotaShare{tasks, bytes}) != nil
+}
+
+// HasWaited reports whether the store has the record of a wait of an unfinished task, or of a failed one that can be resumed.
+func (rd *taskReader) HasWaited(id queue.ID) bool {
+	rd.mu.RLock()
+	defer rd.mu.RUnlock()
+	if c := rd.failedCalls.byOwner[id]; c != nil {
+		return c.continuation.wait != nil
+	}
+	t := rd.taskTable.byID[id]
+	return t != nil && t.extra.lastWait() != nil
 }

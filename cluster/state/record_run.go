@@ -12,23 +12,23 @@ import (
 
 // runRecord is the stored form of an unfinished run. Its graph and its ended nodes have records of their own.
 type runRecord struct {
-	ID                           queue.ID
-	Namespace, Kind              string
-	Meta                         []byte
-	TTL, Created, KeepUntil, Due int64
-	Order                        uint64
-	Paused                       bool
-	RetainedBlobs                uint32
-	Stage                        queue.ID
-	Parent, Root, Holder         queue.ID
-	Depth                        uint32
-	ParentFault                  string
-	OfFunction, Tied             bool
-	Revoking                     spanRecord
-	PassingNode, PassingIndex    uint32
-	EarlySignals                 []earlySignalRecord
-	Progress                     *progressRecord // nil while the run is staged or queued
-	Workflow                     *workflowRunRecord
+	ID                            queue.ID
+	Namespace, Kind               string
+	Meta                          []byte
+	TTL, Created, KeepUntil, Due  int64
+	Order                         uint64
+	Paused                        bool
+	RetainedBlobs                 uint32
+	Stage                         queue.ID
+	Parent, Root, Holder, Lineage queue.ID
+	Depth                         uint32
+	ParentFault                   string
+	OfFunction, Tied              bool
+	Revoking                      spanRecord
+	PassingNode, PassingIndex     uint32
+	EarlySignals                  []earlySignalRecord
+	Progress                      *progressRecord // nil while the run is staged or queued
+	Workflow                      *workflowRunRecord
 }
 
 type spanRecord struct{ At, End uint32 }
@@ -48,7 +48,7 @@ func (r *run) record() []byte {
 		ID: r.id, Namespace: r.namespace, Kind: r.kind, Meta: r.meta,
 		TTL: r.ttl, Created: r.created, KeepUntil: r.keepUntil, Due: r.due,
 		Order: r.order, Paused: r.paused, RetainedBlobs: uint32(r.retainedBlobs), Tied: r.tied,
-		Parent: r.parent, Root: r.root, Holder: r.holder, Depth: r.depth, ParentFault: r.parentFault, OfFunction: r.ofFunction,
+		Parent: r.parent, Root: r.root, Holder: r.holder, Lineage: r.lineage, Depth: r.depth, ParentFault: r.parentFault, OfFunction: r.ofFunction,
 		Revoking: spanRecord{r.revoking.at, r.revoking.end}, PassingNode: r.passing.node, PassingIndex: r.passing.index,
 	}
 	if r.stage != nil {
@@ -72,7 +72,7 @@ func (r *runRecord) restore() *run {
 		id: r.ID, namespace: r.Namespace, kind: r.Kind, meta: slices.Clone(r.Meta),
 		ttl: r.TTL, created: r.Created, keepUntil: r.KeepUntil, due: r.Due,
 		order: r.Order, paused: r.Paused, retainedBlobs: int(r.RetainedBlobs), tied: r.Tied,
-		parent: r.Parent, root: r.Root, holder: r.Holder, depth: r.Depth, parentFault: r.ParentFault, ofFunction: r.OfFunction,
+		parent: r.Parent, root: r.Root, holder: r.Holder, lineage: r.Lineage, depth: r.Depth, parentFault: r.ParentFault, ofFunction: r.OfFunction,
 		revoking: span{r.Revoking.At, r.Revoking.End}, passing: nodeTask{r.PassingNode, r.PassingIndex},
 	}
 	for _, s := range r.EarlySignals {

@@ -38,6 +38,7 @@ type liveTaskRecord struct {
 	Deferral     *deferralRecord
 	Decision     *decisionRecord
 	Continuation *continuationRecord
+	TakesOver    bool
 	Cancellation *cancellationRecord
 }
 
@@ -72,7 +73,7 @@ func (r *taskRecord) needsExtra() bool {
 	hasKeys := r.FairnessKey != "" || r.UniqueKey != "" || r.ConcurrencyKey != "" || r.DebounceKey != ""
 	hasNames := r.Shadow != "" || r.Client != nil
 	hasLinks := len(r.Live.Blobs) > 0 || !r.Live.Stage.IsZero() || !r.RetryOf.IsZero() || !r.RetriedAs.IsZero()
-	hasRun := r.Error != nil || r.Worker != "" || r.Resumes > 0
+	hasRun := r.Error != nil || r.Worker != "" || r.Resumes > 0 || !r.BegunBy.IsZero()
 	return hasKeys || hasNames || hasLinks || hasRun || r.Live.Decision != nil
 }
 
@@ -144,12 +145,15 @@ func (r *decisionRecord) restore() *pendingDecision {
 }
 
 type continuationRecord struct {
-	Log, FailedLog               replayLogRecord
-	Wait                         *waitRecord
-	Inbox                        []signalRecord
-	Skipped                      uint32
-	Series, Commits, MostCommits uint32
-	Outages                      uint32
+	Log, FailedLog                  replayLogRecord
+	Wait                            *waitRecord
+	Inbox                           []signalRecord
+	Skipped                         uint32
+	Series, Commits, MostCommits    uint32
+	MarkerID                        queue.ID
+	Children                        uint32
+	StartedChildren, HadDurableCall bool
+	Outages                         uint32
 }
 
 type waitRecord struct {
@@ -169,7 +173,8 @@ func (c *continuation) toRecord() *continuationRecord {
 	}
 	r := &continuationRecord{Log: c.record.record(), FailedLog: c.failed.record(), Skipped: c.skipped}
 	r.Series, r.Commits, r.MostCommits = c.commits.series, c.commits.current, c.commits.highest
-	r.Outages = c.outages
+	r.MarkerID, r.Outages = c.markerID, c.outages
+	r.Children, r.StartedChildren, r.HadDurableCall = c.children, c.startedChildren, c.hadDurableCall
 	for _, s := range c.inbox {
 		r.Inbox = append(r.Inbox, s.record())
 	}
@@ -185,7 +190,8 @@ func (c *continuation) toRecord() *continuationRecord {
 func (r *continuationRecord) restore() *continuation {
 	c := &continuation{record: r.Log.restore(), failed: r.FailedLog.restore(), skipped: r.Skipped}
 	c.commits = commitCount{series: r.Series, current: r.Commits, highest: r.MostCommits}
-	c.outages = r.Outages
+	c.markerID, c.outages = r.MarkerID, r.Outages
+	c.children, c.startedChildren, c.hadDurableCall = r.Children, r.StartedChildren, r.HadDurableCall
 	for _, s := range r.Inbox {
 		c.inbox = append(c.inbox, s.restore())
 	}

@@ -16,14 +16,15 @@ import (
 // becomes ready, and ends the run when nothing is left to do.
 type runs struct {
 	*ledger
-	taskTable *taskTable
-	runTable  *runTable
-	assets    *asset.Store
-	queues    *queues
-	admission *admission
-	tasks     *tasks
-	workflows workflowObserver
-	schedules scheduleObserver
+	taskTable   *taskTable
+	runTable    *runTable
+	failedCalls *failedCalls
+	assets      *asset.Store
+	queues      *queues
+	admission   *admission
+	tasks       *tasks
+	workflows   workflowObserver
+	schedules   scheduleObserver
 }
 
 // workflowObserver learns when a run leaves its run queue.
@@ -48,7 +49,8 @@ type run struct {
 	keepUntil     int64 // its records are needed until this time, if that is longer than ttl
 	created       int64
 	parent        queue.ID             // the task that started it
-	holder        queue.ID             // the task that can ask for its result, see heldRun
+	holder        queue.ID             // the call that can ask for its result, see heldRun
+	lineage       queue.ID             // set if an attempt has started it, see runTable.lineageOf
 	ofFunction    bool                 // it descends from a durable function, see leaveFamily
 	tied          bool                 // it is cancelled with the task that started it, see runTable.tie
 	early         []earlySignal        // oldest first

@@ -118,16 +118,22 @@ type heldRun struct {
 // maxHeldRuns limits the runs that one task holds, because it may never ask for them. The oldest then expire as usual.
 const maxHeldRuns = 10_000
 
-// expireOrHold lets a run that has ended expire, unless its holder is unfinished.
+// expireOrHold lets a run that has ended expire, unless its holder is unfinished or can be resumed.
 func (rs *runs) expireOrHold(r *run, tasks uint32) {
-	table, t := rs.runTable, rs.taskTable.byID[r.holder]
-	if t == nil || t.flags&flagDead != 0 || table.held[r.id] != nil {
+	table, wanted := rs.runTable, false
+	var wait *lastWait
+	if c := rs.failedCalls.byCall[r.holder]; c != nil {
+		wait, wanted = c.continuation.wait, true
+	} else if t := rs.taskTable.runnerOf(r.holder); t != nil {
+		wait, wanted = t.extra.lastWait(), t.flags&flagDead == 0
+	}
+	if !wanted || table.held[r.id] != nil {
 		rs.entry.ExpireRun(r.due, r.id, tasks)
 		return
 	}
-	table.addHeld(&heldRun{r.id, t.id, r.due, tasks})
-	rs.entry.Put(keys.ByID(keys.KindHeldRun, r.id), codec.Encode(&heldRunRecord{ID: r.id, Holder: t.id, Due: r.due, Tasks: tasks}))
-	if list, wait := table.heldBy[t.id], t.extra.lastWait(); len(list) > maxHeldRuns {
+	table.addHeld(&heldRun{r.id, r.holder, r.due, tasks})
+	rs.entry.Put(keys.ByID(keys.KindHeldRun, r.id), codec.Encode(&heldRunRecord{ID: r.id, Holder: r.holder, Due: r.due, Tasks: tasks}))
+	if list := table.heldBy[r.holder]; len(list) > maxHeldRuns {
 		oldest := slices.IndexFunc(list, func(h *heldRun) bool { return wait == nil || !slices.Contains(wait.runs, h.id) })
 		table.release(list[max(oldest, 0)])
 	}
@@ -205,6 +211,7 @@ func (rs *runs) deleteTask(namespace string, f *command.FinishedTask) bool {
 		}
 		rs.tasks.expireDeadLetter(t, rs.entry.Now) // a dead letter is still in memory
 	}
+	rs.failedCalls.drop(f.ID)
 	rs.entry.Delete(keys.Finished(f.ID))
 	rs.entry.Delete(keys.Failure(f.ID)) // that it was retried expires later, at its own time
 	rs.entry.Expire(rs.entry.Now, f.ID, f.Attempts)
@@ -231,6 +238,7 @@ func (rs *runs) deleteRun(f *command.FinishedRun) bool {
 			rs.runTable.noteDeleted(id)
 		}
 	}
+	rs.failedCalls.dropTasksOf(f)
 	rs.dropRunBlobs(f)
 	return true
 }

@@ -16,10 +16,10 @@ type taskSignal struct {
 	size   int64  // of name and value
 }
 
-func (s taskSignal) store(lg *ledger, c *command.SignalTask) {
+func (s taskSignal) store(lg *ledger, call queue.ID, c *command.SignalTask) {
 	lg.entry.Spend()
 	lg.quotas.Add(c.Namespace, quota.Amounts{Bytes: s.size})
-	lg.entry.Put(keys.Signal(c.ID, s.number), c.Value)
+	lg.entry.Put(keys.Signal(call, s.number), c.Value)
 }
 
 func (s taskSignal) drop(lg *ledger, namespace string, task queue.ID) {
@@ -35,10 +35,11 @@ func (rs *runs) signal(c *command.SignalTask) command.Result {
 		}
 		c = &command.SignalTask{Namespace: c.Namespace, ID: r.id.Plus(1), Name: c.Name, Value: c.Value}
 	}
-	if rs.taskTable.byID[c.ID] == nil {
+	runner := rs.taskTable.runnerOf(c.ID) // senders may know only the task that began the call
+	if runner == nil {
 		return rs.signalUpcoming(c)
 	}
-	t, refused := rs.taskTable.unfinished(c.Namespace, c.ID)
+	t, refused := rs.taskTable.unfinished(c.Namespace, runner.id)
 	if refused != nil {
 		return *refused
 	}
@@ -47,7 +48,7 @@ func (rs *runs) signal(c *command.SignalTask) command.Result {
 	}
 	s := taskSignal{c.Name, 1, int64(len(c.Name) + len(c.Value))}
 	w := t.extra.lastWait()
-	awaited := w != nil && t.state == queue.Deferred && slices.Contains(w.signals, c.Name) // others in a full inbox must not keep it out
+	awaited := w != nil && t.state == queue.Deferred && !t.held() && slices.Contains(w.signals, c.Name) // others in a full inbox must not keep it out
 	if f := t.extra.continuationOrNil(); f != nil && len(f.inbox) > 0 {
 		room := len(f.inbox) < maxSignals && f.inboxSize()+s.size <= queue.MaxSignals
 		if !room && (!awaited || len(f.inbox) >= 2*maxSignals) {
@@ -60,7 +61,7 @@ func (rs *runs) signal(c *command.SignalTask) command.Result {
 	}
 	f := t.ensureContinuation()
 	f.inbox = append(f.inbox, s)
-	s.store(rs.ledger, c)
+	s.store(rs.ledger, t.ref().call, c)
 	rs.dirty.task(t)
 	if awaited && f.chooseSignal() {
 		rs.tasks.resume(t)
@@ -97,13 +98,12 @@ func (f *continuation) chooseSignal() bool {
 	return i >= 0
 }
 
-func (f *continuation) dropSignals(lg *ledger, t taskRef, selected func(taskSignal) bool) {
-	for _, s := range f.inbox {
-		if selected(s) {
-			s.drop(lg, t.spec.Namespace, t.id)
-		}
+// consumeSignal deletes the signal that has answered the last wait, if any.
+func (f *continuation) consumeSignal(lg *ledger, t taskRef) {
+	if i := slices.IndexFunc(f.inbox, func(s taskSignal) bool { return f.wait != nil && s.number == f.wait.signal }); i >= 0 {
+		f.inbox[i].drop(lg, t.spec.Namespace, t.call)
+		f.inbox = slices.Delete(f.inbox, i, i+1)
 	}
-	f.inbox = slices.DeleteFunc(f.inbox, selected)
 }
 
 // earlySignal is a signal for a task that its run has not created yet. All such tasks of a run share the limits of one inbox.
@@ -116,6 +116,9 @@ func (rs *runs) signalUpcoming(c *command.SignalTask) command.Result {
 	r, n, refused := rs.upcoming(c.Namespace, c.ID)
 	if refused != nil {
 		return *refused
+	}
+	if rs.failedCalls.has(c.Namespace, c.ID) { // the task will take over another inbox
+		return *command.Refuse(command.CodeNotFound, "no_open_task", c.ID)
 	}
 	if at := int(r.plan.calls[n].spec); at >= len(r.specs) || r.specs[at].IsNode() {
 		return *command.Refuse(command.CodeConflict, "signal_without_code", c.ID)
@@ -131,7 +134,7 @@ func (rs *runs) signalUpcoming(c *command.SignalTask) command.Result {
 	if refused := rs.admission.admitTasks(c.Namespace, 0, s.size); refused != nil {
 		return *refused
 	}
-	s.store(rs.ledger, c)
+	s.store(rs.ledger, c.ID, c)
 	r.early = append(r.early, earlySignal{s, c.ID})
 	rs.dirty.run(r)
 	return command.Result{}

@@ -124,6 +124,7 @@ func (rs *runs) makeNodeTask(r *run, s workflow.Action) {
 	t := rs.tasks.makeTask(&call, rs.queues.specOf(spec.key, &spec.Spec, spec.module))
 	t.flags |= flagRun
 	rs.tasks.enter(t)
+	rs.failedCalls.resume(t.id, t)
 	rs.passSignals(r, t)
 	rs.countsOf(t.spec).Count(history.Submitted)
 	if taken {

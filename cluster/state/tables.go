@@ -13,6 +13,7 @@ type taskTable struct {
 
 	byID            map[queue.ID]*task
 	dead            map[queue.ID]*task
+	resumers        map[queue.ID]*task // by the failed call that they continue
 	specs           map[string]*spec
 	unique          map[string]*task
 	debounced       map[string]*task // tasks that a newer call with the same key replaces
@@ -31,6 +32,7 @@ func newTaskTable(e *entry.Entry, d *dirty) taskTable {
 		entry:           e,
 		dirty:           d,
 		byID:            map[queue.ID]*task{},
+		resumers:        map[queue.ID]*task{},
 		dead:            map[queue.ID]*task{},
 		specs:           map[string]*spec{},
 		unique:          map[string]*task{},

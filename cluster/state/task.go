@@ -1,6 +1,8 @@
 package state
 
 import (
+	"cmp"
+
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/stats"
 	"github.com/windrow-dev/windrow/queue"
@@ -36,12 +38,17 @@ type task struct {
 // the task's state nor alters it.
 type taskRef struct {
 	id    queue.ID
+	call  queue.ID // the same, unless the task resumes a failed call; see failedCalls
 	spec  *spec
 	inRun bool // id.Run() is the task's run
 }
 
 func (t *task) ref() taskRef {
-	return taskRef{id: t.id, spec: t.spec, inRun: t.flags&flagRun != 0}
+	ref := taskRef{id: t.id, call: t.id, spec: t.spec, inRun: t.flags&flagRun != 0}
+	if t.extra != nil {
+		ref.call = cmp.Or(t.extra.begunBy, t.id)
+	}
+	return ref
 }
 
 type taskFlags uint8
@@ -68,10 +75,12 @@ type extra struct {
 	stage        *stage
 	retryOf      queue.ID
 	retriedAs    queue.ID
-	lastError    *queue.Error // of the last failed attempt, until the next one ends
-	worker       string       // of the last assignment
-	started      int64        // start of the last attempt
-	removedAt    int64        // when a dead letter is deleted
+	begunBy      queue.ID           // see queue.View
+	resumePoint  *queue.ResumePoint // set when it fails
+	lastError    *queue.Error       // of the last failed attempt, until the next one ends
+	worker       string             // of the last assignment
+	started      int64              // start of the last attempt
+	removedAt    int64              // when a dead letter is deleted
 	finished     int64
 	usage        queue.Usage
 	deferral     *deferral        // set while it waits without a slot
@@ -84,6 +93,7 @@ type extra struct {
 	debounce     string           // set while a newer call with the same key can replace it
 	since        int64            // time of the first call that it replaces
 	blocked      bool             // see countBlocked
+	takesOver    bool             // see command.Call.Resume
 }
 
 // assignment links a task to a session.
@@ -174,6 +184,7 @@ func (t *task) view() queue.View {
 		v.RetryOf, v.RetriedAs = x.retryOf, x.retriedAs
 		v.Error, v.Worker, v.StartedAt = x.lastError, x.worker, x.started
 		v.FinishedAt, v.RemovedAt, v.Usage = x.finished, x.removedAt, x.usage
+		v.BegunBy, v.ResumePoint = x.begunBy, x.resumePoint
 		v.Resumes, v.Durable = x.resumes, x.isDurable()
 		if a := x.decision; a != nil {
 			v.Decisions, v.Signal = a.decisions, a.signal

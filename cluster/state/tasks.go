@@ -15,11 +15,12 @@ import (
 // tasks takes a task through its states, from its creation to its end.
 type tasks struct {
 	*ledger
-	taskTable *taskTable
-	runTable  *runTable
-	queues    *queues
-	admission *admission
-	runs      runObserver
+	taskTable   *taskTable
+	runTable    *runTable
+	failedCalls *failedCalls
+	queues      *queues
+	admission   *admission
+	runs        runObserver
 }
 
 // runObserver is all that tasks may ask of the runs above them.
@@ -46,7 +47,7 @@ func (ts *tasks) makeTask(call *command.Call, s *spec) *task {
 		call.Client != nil {
 		t.extra = &extra{fairness: call.FairnessKey, unique: call.UniqueKey, key: call.ConcurrencyKey,
 			keyLimit: max(call.ConcurrencyLimit, 1), blobs: call.Blobs, callBlobs: uint32(len(call.Blobs)),
-			retryOf: call.RetryOf, shadow: call.Shadow, client: call.Client}
+			retryOf: call.RetryOf, takesOver: call.Resume, shadow: call.Shadow, client: call.Client}
 	}
 	return t
 }
@@ -65,6 +66,11 @@ func (ts *tasks) replay(t *task) bool {
 		return true
 	}
 	if !ts.admission.canRetry(t.extra.retryOf) {
+		return false
+	}
+	if !t.extra.takesOver {
+		ts.failedCalls.drop(t.extra.retryOf)
+	} else if !ts.failedCalls.resume(t.extra.retryOf, t) {
 		return false
 	}
 	ts.runTable.noteRetried(t.extra.retryOf, t.id)
@@ -140,7 +146,8 @@ func (ts *tasks) scheduleRetry(t *task, action queue.Action, o *queue.Outcome, w
 		delay = t.spec.Retry.Delay(t.retries, random)
 	}
 	if f := t.extra.continuationOrNil(); f != nil && action == queue.ActionRetry {
-		f.dropReplayLog(ts.ledger, t)
+		f.consumeSignal(ts.ledger, t.ref())
+		ts.endCall(t)
 	}
 	ts.countsOf(t.spec).Count(history.Retry)
 	if o.Error.After > 0 {
@@ -172,7 +179,7 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 	ts.queues.matching.Remove(&t.Item, ts.entry.Now)
 	ts.clearTimer(t)
 	unread := t.extra.continuationOrNil().unreadSignals()
-	ts.dropContinuation(t)
+	ts.dropContinuation(t, state)
 	ts.dropCancellation(t.extra)
 	v := t.view()
 	v.State = state
@@ -218,7 +225,7 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 		ts.entry.Delete(keys.Resume(t.id))
 	}
 	if t.flags&flagTaskCheckpoint != 0 {
-		ts.entry.Delete(keys.TaskCheckpoint(t.id))
+		ts.entry.Delete(keys.TaskCheckpoint(t.ref().call))
 	}
 	ts.entry.Delete(keys.Live(t.id))
 	ts.entry.Put(keys.Finished(t.id), rec.encode())
@@ -260,7 +267,7 @@ func (ts *tasks) dropTaskCheckpoint(t *task) {
 		return
 	}
 	t.flags &^= flagTaskCheckpoint
-	ts.entry.Delete(keys.TaskCheckpoint(t.id))
+	ts.entry.Delete(keys.TaskCheckpoint(t.ref().call))
 	ts.dirty.task(t)
 }
 

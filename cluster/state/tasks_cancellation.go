@@ -123,7 +123,7 @@ func (ts *tasks) raiseAtWait(c *cancellation) {
 	w.cancelled = true
 	w.signal, w.signals = 0, nil
 	for _, id := range w.open {
-		ts.runTable.tie(id, t.id)
+		ts.runTable.tie(id, t.ref().call)
 	}
 	ts.cancelChildrenFirst(c)
 	if c.phase == cancelRaising {
@@ -159,7 +159,7 @@ func (ts *tasks) admitCancelled(c *cancellation) bool {
 
 // cancelChildrenFirst begins step 3, or skips it if no child is tied to the task.
 func (ts *tasks) cancelChildrenFirst(c *cancellation) {
-	if len(ts.runTable.tied[c.task.id]) == 0 {
+	if len(ts.runTable.tied[c.task.ref().call]) == 0 {
 		ts.setCancelPhase(c, cancelRaising, 0)
 		return
 	}
@@ -238,30 +238,30 @@ func (rt *runTable) indexTied(id, parent queue.ID) {
 	rt.tied[parent] = slices.Insert(rt.tied[parent], at, id)
 }
 
-// starter returns the task that has started a run, either as its child or detached.
-func (r *run) starter() queue.ID { return cmp.Or(r.parent, r.holder) }
+// starter returns the call that has started a run, either as its child or detached.
+func (r *run) starter() queue.ID { return cmp.Or(r.holder, r.parent) }
 
 // tieWaitingRun ties the run of a task that has begun to wait.
 func (ts *tasks) tieWaitingRun(t taskRef) {
 	r := ts.runTable.runOf(t)
-	if r == nil || r.tied || r.parent.IsZero() || r.holder != r.parent {
+	if r == nil || r.tied || r.parent.IsZero() || r.holder.IsZero() {
 		return
 	}
-	ts.runTable.tie(r.id, r.parent)
-	if c := ts.taskTable.awaitingCleanup(r.parent); c != nil {
+	ts.runTable.tie(r.id, r.holder)
+	if c := ts.taskTable.awaitingCleanup(r.holder); c != nil {
 		ts.runs.cancelChild(r, ts.runTable.runOf(c.task.ref()))
 	}
 }
 
 func (ts *tasks) cancelTiedRuns(parent taskRef) {
-	ts.cancelOwnRuns(parent, ts.runTable.tied[parent.id])
+	ts.cancelOwnRuns(parent, ts.runTable.tied[parent.call])
 }
 
 // cancelOwnRuns cancels those of the runs that a task has started itself. They end in later steps.
 func (ts *tasks) cancelOwnRuns(t taskRef, runs []queue.ID) {
 	ts.entry.Charge(len(runs))
 	for _, id := range runs {
-		if r := ts.runTable.byID[id]; r != nil && r.starter() == t.id {
+		if r := ts.runTable.byID[id]; r != nil && r.starter() == t.call {
 			ts.runs.cancelChild(r, ts.runTable.runOf(t))
 		}
 	}
@@ -285,7 +285,7 @@ func (ts *tasks) tiedRunEnded(id, parent queue.ID) {
 
 // awaitingCleanup returns the cancellation of a task that waits for its children to clean up, or nil.
 func (tt *taskTable) awaitingCleanup(id queue.ID) *cancellation {
-	if t := tt.byID[id]; t != nil && t.extra.cancelling() != nil && t.extra.cancellation.phase == cancelChildren {
+	if t := tt.runnerOf(id); t != nil && t.extra.cancelling() != nil && t.extra.cancellation.phase == cancelChildren {
 		return t.extra.cancellation
 	}
 	return nil

@@ -23,6 +23,11 @@ type continuation struct {
 	skipped uint32
 	commits commitCount
 	outages uint32 // see queue.AttemptEnd.Outages
+	// markerID names the commit markers of the task, and of the tasks that resume it. It is zero before the first commit.
+	markerID        queue.ID
+	children        uint32 // number of child runs that it has started
+	startedChildren bool   // since its last wait
+	hadDurableCall  bool   // an earlier call of the task has waited or committed
 }
 
 // commitCount follows the exactly_once commits of a task. The commits between two waits form a series.
@@ -87,8 +92,8 @@ func (s *storedReplayLog) uncount(lg *ledger, namespace string) {
 }
 
 // replace stores another record of a task, or none if r is nil.
-func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.OpaqueRecord) {
-	old, key := *s, keys.ByID(kind, t.id)
+func (s *storedReplayLog) replace(lg *ledger, namespace string, id queue.ID, kind byte, r *queue.OpaqueRecord) {
+	old, key := *s, keys.ByID(kind, id)
 	*s = (storedReplayLog{})
 	if r != nil {
 		value := r.Append(nil)
@@ -97,12 +102,11 @@ func (s *storedReplayLog) replace(lg *ledger, t *task, kind byte, r *queue.Opaqu
 	} else if old.size > 0 {
 		lg.entry.Delete(key)
 	}
-	s.count(lg, t.spec.Namespace) // first, so that the blobs of both keep their sizes
-	old.uncount(lg, t.spec.Namespace)
+	s.count(lg, namespace) // first, so that the blobs of both keep their sizes
+	old.uncount(lg, namespace)
 	if kind == keys.KindRecord {
-		lg.quotas.Add(t.spec.Namespace, quota.Amounts{Recorded: int64(min(s.size, 1)) - int64(min(old.size, 1))})
+		lg.quotas.Add(namespace, quota.Amounts{Recorded: int64(min(s.size, 1)) - int64(min(old.size, 1))})
 	}
-	lg.dirty.task(t)
 }
 
 // continuationOrNil returns nil for most tasks.
@@ -155,12 +159,13 @@ const minSleep = int64(1e6)
 // beginWait stores the record of a task that has just been deferred. The wait can be over at once.
 func (ts *tasks) beginWait(t *task, o *queue.Outcome, refusal *queue.Error) {
 	f, d := t.ensureContinuation(), t.extra.deferral
-	f.record.replace(ts.ledger, t, keys.KindRecord, o.Record)
+	f.record.replace(ts.ledger, t.spec.Namespace, t.ref().call, keys.KindRecord, o.Record)
 	w := &lastWait{runs: o.Defer.Wait, signals: o.Defer.Signals, any: o.Defer.Any, shielded: o.Defer.Cancelled, restartable: o.Defer.Restartable}
 	w.refusal = refusal
 	f.wait = w
 	f.skipped++
 	f.commits.endSeries()
+	f.startedChildren = false
 	t.madeProgress()
 	ended := len(w.runs) > 0 && len(d.wait) == 0 || w.any && slices.ContainsFunc(w.runs, func(id queue.ID) bool { return !slices.Contains(d.wait, id) })
 	switch {
@@ -187,10 +192,10 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 		ts.entry.Delete(keys.Attempt(t.id, n-queue.MaxAttempts))
 	}
 	if w := f.wait; o.OK && w != nil { // the function has received the answer for good
-		f.dropSignals(ts.ledger, t.ref(), func(s taskSignal) bool { return s.number == w.signal })
+		f.consumeSignal(ts.ledger, t.ref())
 		for _, id := range w.runs {
 			h := ts.runTable.held[id]
-			if h == nil || h.holder != t.id {
+			if h == nil || h.holder != t.ref().call {
 				continue
 			}
 			awaitedAgain := o.Waits() && slices.Contains(o.Defer.Wait, id)
@@ -203,32 +208,48 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 		if limit := ts.quotas.Of(t.spec.Namespace).Limits.Of(command.QuotaBytes); ts.admission.admitTasks(t.spec.Namespace, 0, max(limit/2, spareBytes)) != nil {
 			o.Record = nil
 		}
-		f.failed.replace(ts.ledger, t, keys.KindFailedRecord, o.Record)
+		f.failed.replace(ts.ledger, t.spec.Namespace, t.id, keys.KindFailedRecord, o.Record)
 	}
 	if o.OK && !o.Waits() {
-		f.dropReplayLog(ts.ledger, t)
+		ts.endCall(t)
 	}
 }
 
-// dropReplayLog lets the next attempt start at the first line.
-func (f *continuation) dropReplayLog(lg *ledger, t *task) {
-	f.record.replace(lg, t, keys.KindRecord, nil)
-	f.wait, f.outages = nil, 0
+// endCall lets the next attempt start at the first line.
+func (ts *tasks) endCall(t *task) {
+	f := t.extra.continuation
+	f.hadDurableCall = f.hadDurableCall || t.extra.isDurable()
+	f.record.replace(ts.ledger, t.spec.Namespace, t.ref().call, keys.KindRecord, nil)
+	f.wait = nil
+	f.outages = 0
+	f.startedChildren = false
 	f.commits.endSeries()
 }
 
-// dropContinuation releases what a task needs only while it is unfinished. The record of a failed attempt expires with the task.
-func (ts *tasks) dropContinuation(t *task) {
-	ts.runTable.releaseAll(t.id)
-	f := t.extra.continuationOrNil()
-	if f == nil {
-		return
+// dropContinuation releases what a task needs only while it is unfinished, unless its call can be resumed.
+// The record of a failed attempt expires with the task.
+func (ts *tasks) dropContinuation(t *task, end queue.State) {
+	f, call := t.extra.continuationOrNil(), t.ref().call
+	if f != nil {
+		delete(ts.taskTable.resumers, call)
+		ts.attachBlobs(t, f.failed.digests())
+		f.failed.uncount(ts.ledger, t.spec.Namespace)
+		f.failed = storedReplayLog{}
+		if end == queue.Failure && ts.failedCalls.keep(t) {
+			return
+		}
+		f.release(ts.ledger, t.spec.Namespace, call)
+		t.extra.continuation = nil
 	}
-	ts.attachBlobs(t, f.failed.digests())
-	f.failed.uncount(ts.ledger, t.spec.Namespace)
-	f.dropReplayLog(ts.ledger, t)
-	f.dropSignals(ts.ledger, t.ref(), func(taskSignal) bool { return true })
-	t.extra.continuation = nil
+	ts.runTable.releaseAll(call)
+}
+
+// release deletes the record and the signals of a call.
+func (f *continuation) release(lg *ledger, namespace string, call queue.ID) {
+	f.record.replace(lg, namespace, call, keys.KindRecord, nil)
+	for _, s := range f.inbox {
+		s.drop(lg, namespace, call)
+	}
 }
 
 // unfinished returns a task that a user's command names.
@@ -243,8 +264,9 @@ func (tt *taskTable) unfinished(namespace string, id queue.ID) (*task, *command.
 // Continuation says how the next attempt of a task continues. Its lists must not be changed.
 type Continuation struct {
 	Namespace string
-	Deferred  bool // the store has the state of a DEFER
-	Recorded  bool // the store has a record
+	BegunBy   queue.ID // see queue.View
+	Deferred  bool     // the store has the state of a DEFER
+	Recorded  bool     // the store has a record
 	// Waited reports that the record ends in a wait. The other fields are the answer.
 	Waited     bool
 	Runs, Open []queue.ID // Open lists those that had not ended

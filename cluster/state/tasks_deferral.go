@@ -90,7 +90,7 @@ func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string, refusal *qu
 		if r := ts.runTable.byID[id]; r != nil && r.namespace == t.spec.Namespace && !slices.Contains(d.wait, id) {
 			d.wait = append(d.wait, id)
 			ts.taskTable.awaiting[id] = append(ts.taskTable.awaiting[id], t)
-			if d.replace || o.Waits() && r.holder != t.id {
+			if d.replace || o.Waits() && r.holder != t.ref().call {
 				ts.extendRunTTL(r, decideTime)
 			}
 		}

@@ -216,9 +216,9 @@ func TestPutModule_quota(t *testing.T) {
 func TestPutModule_rollbackKeepsPositionsAndPauses(t *testing.T) {
 	r := newRig(t)
 	r.do(uploadOf("1", 1, childID(1)))
-	r.do(&command.Fire{Namespace: "default", Name: "tick", Version: 1, Expected: 2e18, Next: 3e18},
+	r.entry(&command.Fire{Namespace: "default", Name: "tick", Version: 1, Expected: 2e18, Next: 3e18},
 		&command.ControlSchedule{Namespace: "default", Name: "tick", Pause: true},
-		&command.ControlRunQueue{Namespace: "default", Workflow: "flow", Action: command.ActionPause})
+		&command.ControlWorkflowRuns{Namespace: "default", Workflow: "flow", Action: command.ActionPause})
 	tick := command.DeleteDocument{Kind: command.KindSchedule, Namespace: "default", Name: "tick"}
 	r.do(&command.PutModule{Module: uploadOf("2", 2, childID(2)).Module, Previous: 2, Delete: []command.DeleteDocument{
 		tick, {Kind: command.KindSchedule, Namespace: "default", Name: "nightly"}, {Kind: command.KindWorkflow, Namespace: "default", Name: "flow"}}})

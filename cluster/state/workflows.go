@@ -14,12 +14,13 @@ import (
 // versions of their code, and can be cleared after their end.
 type workflows struct {
 	*ledger
-	taskTable *taskTable
-	runTable  *runTable
-	queues    *queues
-	admission *admission
-	tasks     *tasks
-	runs      *runs
+	taskTable   *taskTable
+	runTable    *runTable
+	failedCalls *failedCalls
+	queues      *queues
+	admission   *admission
+	tasks       *tasks
+	runs        *runs
 }
 
 // workflowRun holds the fields that only runs of workflows need.

@@ -19,6 +19,9 @@ import (
 // clearNodes makes nodes of a workflow run execute again, or sets their final
 // state if the command has a mark. It reopens a run that has ended.
 func (ws *workflows) clearNodes(c *command.ClearNodes) command.Result {
+	if !c.Resume.IsZero() && (c.Resume.Run() != c.ID || !ws.failedCalls.has(c.Namespace, c.Resume)) {
+		return *command.Refuse(command.CodeConflict, "not_resumable", c.Resume)
+	}
 	r := ws.runTable.byID[c.ID]
 	if r != nil && r.namespace == c.Namespace {
 		if refused := cmp.Or(wornOut(r.clears(), c), r.plan.admitMark(c)); refused != nil {
@@ -53,9 +56,9 @@ func (ws *workflows) clearNodes(c *command.ClearNodes) command.Result {
 	if c.Mark != 0 {
 		noted = r.replacedByMark(slices.Concat(nodes, blocked))
 	}
-	ws.clear(r, nodes, c.Mark != 0)
+	ws.clear(r, nodes, c.Mark != 0, c.Resume)
 	if len(blocked) > 0 {
-		ws.clear(r, blocked, false)
+		ws.clear(r, blocked, false, queue.ID{})
 	}
 	ws.runs.clearPast(r)
 	ws.noteCleared(r, noted, c)
@@ -150,12 +153,12 @@ func (ws *workflows) blockedBy(r *run, nodes []uint32, c *command.ClearNodes) []
 }
 
 // clear resets nodes to pending. If all is set, it also resets the nodes that a
-// branch has skipped. Each cleared node gets a new task id.
-func (ws *workflows) clear(r *run, nodes []uint32, all bool) {
+// branch has skipped. Each cleared node gets a new task id. See command.ClearNodes for resume.
+func (ws *workflows) clear(r *run, nodes []uint32, all bool, resume queue.ID) {
 	ws.entry.Charge(3 * r.plan.size())
 	failed := r.failedTasks(nodes)
 	r.progress.Clear(nodes, all)
-	ws.noteReplaced(r, nodes, failed)
+	ws.noteReplaced(r, nodes, failed, resume)
 	r.workflow.fault, r.parentFault = "", ""
 	r.revoking = span{}
 	clears := maps.Clone(r.workflow.clears)
@@ -367,11 +370,16 @@ func (rt *runTable) loadReopened(key, v []byte) error {
 }
 
 // noteReplaced records for the failed tasks of cleared nodes which tasks replace them.
-func (ws *workflows) noteReplaced(r *run, nodes []uint32, failed map[uint32]queue.ID) {
+func (ws *workflows) noteReplaced(r *run, nodes []uint32, failed map[uint32]queue.ID, resume queue.ID) {
 	for _, n := range nodes {
 		old, ok := failed[n]
 		if now := r.id.Plus(r.progress.Place(n) + 1); ok && now != old {
 			ws.entry.Put(keys.Retried(old), slices.Clone(now[:]))
+			if old == resume {
+				ws.failedCalls.reserve(old, now)
+			} else {
+				ws.failedCalls.drop(old)
+			}
 		}
 	}
 }

@@ -31,7 +31,7 @@ type Parent struct {
 	NewCode bool
 }
 
-// Child is a checked child run: the parts of a canvas's graph, or the start of a workflow.
+// Child is a checked child run: the parts of a canvas's graph, or the start of a workflow. It is empty if the run has started before.
 type Child struct {
 	Parts    []command.NewRun
 	Workflow *command.StartRun
@@ -40,6 +40,10 @@ type Child struct {
 // Child checks a run that a task starts. ".TASK" names a task of the parent's module.
 // failed says what is wrong with the request; after any other error, try again.
 func (s *Submitter) Child(ctx context.Context, parent *Parent, c *queue.ChildRun) (child Child, failed *queue.Error, err error) {
+	// A resumed call requests the children from before its last commit again. The task that failed has usually started them.
+	if !parent.Task.BegunBy.IsZero() && errors.Is(s.checkRunID(c.ID), errRunExists) {
+		return Child{}, nil, nil
+	}
 	if isWorkflowCall(c.Canvas) {
 		child.Workflow, err = s.childWorkflow(ctx, parent, c)
 	} else {

@@ -110,11 +110,12 @@ func (m *Module) retryWarnings() (warnings []string) {
 	return warnings
 }
 
+// reliesOnRetryPolicy is false for Celery's tasks, which have full names. They ask for each retry explicitly.
 func reliesOnRetryPolicy(t *wire.ModuleTask) bool {
 	var defaults struct {
 		Retry wire.Retry `json:"retry"`
 	}
-	return json.Unmarshal(t.Defaults, &defaults) == nil && defaults.Retry.Max > 0
+	return !t.FullName && json.Unmarshal(t.Defaults, &defaults) == nil && defaults.Retry.Max > 0
 }
 
 // definitionKind is the workflows or the schedules of a module.

@@ -106,7 +106,7 @@ func retryAfterPush(t *testing.T, options, oldDefaults, newDefaults string) (ret
 		Spec: old.spec, FairnessKey: old.call.FairnessKey, ConcurrencyKey: old.call.ConcurrencyKey, ConcurrencyLimit: old.call.ConcurrencyLimit,
 	}}
 	batch := s.RetryBatch(t.Context(), "default")
-	if err := batch.AddRetry(&failed, 0); err != nil {
+	if err := batch.AddRetry(&failed, 0, false); err != nil {
 		t.Fatal(err)
 	}
 	return first(&batch.calls), fresh

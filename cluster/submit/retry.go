@@ -23,13 +23,13 @@ func (s *Submitter) RetryBatch(ctx context.Context, namespace string) *Batch {
 }
 
 // AddRetry appends the call of a failed task, to run in a version of its module, 0 being the newest. The retry is due at
-// once, does not expire, and belongs to the trace of this request.
-func (b *Batch) AddRetry(failed *queue.Detail, version uint32) error {
+// once, does not expire, and belongs to the trace of this request. See command.Call for resume.
+func (b *Batch) AddRetry(failed *queue.Detail, version uint32, resume bool) error {
 	r := resolvedCall{
 		spec:    failed.Spec,
 		payload: failed.Payload,
 		call: command.Call{
-			RetryOf: failed.ID, Shadow: failed.Shadow, UniqueKey: failed.UniqueKey, FairnessKey: failed.FairnessKey,
+			RetryOf: failed.ID, Resume: resume, Shadow: failed.Shadow, UniqueKey: failed.UniqueKey, FairnessKey: failed.FairnessKey,
 			ConcurrencyKey: failed.ConcurrencyKey, ConcurrencyLimit: failed.ConcurrencyLimit,
 		},
 	}
@@ -41,6 +41,9 @@ func (b *Batch) AddRetry(failed *queue.Detail, version uint32) error {
 		return err
 	}
 	r.call.Blobs = queue.DigestsOf(files)
+	if resume { // the record requires its version, but nobody has chosen that for new children
+		r.spec.VersionNamed = failed.Spec.VersionNamed
+	}
 	if r.payload.Blob != "" {
 		r.call.Blobs = append(r.call.Blobs, r.payload.Blob)
 	}

@@ -197,7 +197,7 @@ type OpenedRecord struct {
 // OpenRecord returns the record of a task's last wait, or that of its last failed attempt. It reports whether there is one.
 // The caller checks the user's right to read it.
 func (l *Local) OpenRecord(ctx context.Context, namespace string, task queue.ID, failed bool) (o OpenedRecord, ok bool, err error) {
-	r, ok, err := l.server.Record(namespace, task, failed)
+	r, call, ok, err := l.server.Record(namespace, task, failed)
 	if !ok || err != nil {
 		return o, false, err
 	}
@@ -218,6 +218,6 @@ func (l *Local) OpenRecord(ctx context.Context, namespace string, task queue.ID,
 		return o, false, fmt.Errorf("read the key of the records: %w", err)
 	}
 	o.Keys = keys.ring(l.secrets.Keys.Encrypting())
-	o.Data, o.Secrets, err = o.Keys.OpenRecord(base, r.Data, task.String())
+	o.Data, o.Secrets, err = o.Keys.OpenRecord(base, r.Data, call.String())
 	return o, err == nil, err
 }

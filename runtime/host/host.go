@@ -181,6 +181,8 @@ type Attempt struct {
 	Input []byte
 	// Record is the decrypted record from which the function continues, or nil. Module must have the code that the record names.
 	Record []byte
+	// BegunBy is the failed task whose call this one resumes, or zero.
+	BegunBy queue.ID
 	// Inspect shows the function at the end of Record instead. For one that waits, the result is its stack. One that has
 	// failed does so again, with its log, and opens its debugger if OnHostCall answers DEBUG. No other host call is made.
 	Inspect bool

@@ -2,6 +2,7 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -168,5 +169,5 @@ func oldestChild(a *Attempt, started int64) int64 {
 	if a.Record == nil {
 		return started
 	}
-	return min(started, time.UnixMilli(createdAt(a.ID)).Add(-time.Minute).UnixNano())
+	return min(started, time.UnixMilli(createdAt(cmp.Or(a.BegunBy, a.ID))).Add(-time.Minute).UnixNano())
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
@@ -72,5 +73,23 @@ func TestWait_failsWithAWrongRecord(t *testing.T) {
 	}
 	if o := run(t, h, a); !o.Waits() {
 		t.Errorf("the right record: %+v", o.Error)
+	}
+}
+
+func TestWait_writesLargeMemoryOnlyWhenItChanges(t *testing.T) {
+	h := newLanguageHost(t)
+	a := call(waitsModule(t, h), "holds_much", `{}`)
+	bases := map[string]bool{}
+	o := run(t, h, a)
+	for ; o.Waits(); o = run(t, h, a) {
+		base, rest := frame.SplitRecord(o.Record.Data)
+		bases[string(base)] = true
+		if len(rest) > 500_000 {
+			t.Errorf("wait %d writes %d bytes beside its base", a.Number, len(rest))
+		}
+		a = continued(a, &o, `{}`)
+	}
+	if !o.OK || len(bases) != 2 {
+		t.Errorf("attempt %d, after %d bases: %+v", a.Number, len(bases), o.Error)
 	}
 }

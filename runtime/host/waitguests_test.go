@@ -39,7 +39,7 @@ func takeSteps(t *testing.T, a *Attempt, place string, hosts ...*Host) bool {
 	if err := json.Unmarshal(o.Result, &kept); err != nil || len(kept) != 7 || strings.Join(kept, "\n") != strings.TrimSpace(logged) {
 		t.Fatalf("returned %s %+v after it logged:\n%s%s", o.Result, o.Error, logged, o.Log)
 	}
-	return r.Snapshot != nil
+	return r.HasSnapshot()
 }
 
 func TestWait_inGo(t *testing.T) {

@@ -116,7 +116,8 @@ const chunkSize = 1 << 20
 // Both work on the caller's thread. Their options are valid.
 var (
 	encoder = sync.OnceValue(func() *zstd.Encoder {
-		e, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(chunkSize))
+		e, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(chunkSize),
+			zstd.WithAllLitEntropyCompression(true)) // otherwise, text without repetitions is not compressed at all
 		return e
 	})
 	decoder = sync.OnceValue(func() *zstd.Decoder {
@@ -143,15 +144,18 @@ func compress(plain []byte) (b []byte) {
 
 // decompress appends up to limit bytes to an empty buffer.
 func decompress(plain, b []byte, limit int) (_ []byte, err error) {
+	var chunk []byte
 	for len(b) > 0 {
-		if plain, b, err = cutChunk(plain, b); err != nil || len(plain) > limit {
+		chunk, b, err = cutChunk(chunk[:0], b)
+		if err != nil || len(plain)+len(chunk) > limit {
 			return nil, ErrDamaged
 		}
+		plain = append(plain, chunk...)
 	}
 	return plain, nil
 }
 
-// cutChunk appends the content of the first chunk of b to a buffer.
+// cutChunk appends the content of the first chunk of b to a buffer. That must be empty, because the decoder's limit includes it.
 func cutChunk(buffer, b []byte) (plain, rest []byte, err error) {
 	if len(b) < chunkHead || int64(binary.LittleEndian.Uint32(b)) > int64(len(b)-chunkHead) {
 		return nil, nil, ErrDamaged

@@ -155,10 +155,7 @@ func (m *commitMarkers) release() {
 
 // Announce implements session.Attempt.
 func (m *commitMarkers) Announce(place []byte, commits uint32) (series []byte, err error) {
-	more := record.Continuation{CommitMarkers: place}
-	if len(m.r.attempt.Record) == 0 {
-		more.Origin = m.r.continuation.record.Origin
-	}
+	more := record.Continuation{Origin: m.r.continuation.record.Origin, CommitMarkers: place}
 	extension := frame.RecordExtension{Commits: commits, Parts: more.Append(nil)}
 	return m.r.askQuietly(&frame.HostCall{Op: frame.OpExtendRecord, Data: extension.Append(nil)})
 }

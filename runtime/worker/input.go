@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,7 +41,7 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 	}
 	m.Namespace, m.Name, m.Version = s.Namespace, s.Module, s.Version
 	return &host.Attempt{
-		Module: m, Task: s.Task, ID: a.ID, Number: int(a.Attempt), Args: argv, Input: input,
+		Module: m, Task: s.Task, ID: a.ID, BegunBy: p.BegunBy, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),
 		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly,
 		SharesFiles: p.Shared != nil, UsesFiles: p.UsesFiles(), Env: env, ExitCodes: p.ExitCodes,
@@ -110,6 +111,7 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 		return nil, &fault{err: unavailable("decode the payload: %v", err)}, true
 	}
 	j.namespace, j.continues = a.Spec.Namespace, p.Record != nil
+	j.call = cmp.Or(p.BegunBy, a.ID)
 	digest := a.Digest
 	if program, ok := builtin.Program(a.Spec); ok {
 		digest = program

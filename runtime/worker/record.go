@@ -100,13 +100,13 @@ func (rs *recordStore) open(ctx context.Context, j *job, a *host.Attempt, encode
 		return passing("fetch the record of the function: %v", err)
 	}
 	keys := rs.knownKeys(j)
-	record, secrets, err := keys.OpenRecord(base, r.Data, j.id.String())
+	record, secrets, err := keys.OpenRecord(base, r.Data, j.call.String())
 	if err != nil { // a newer generation may have encrypted it
 		keys, err = rs.fetchKeys(ctx, j)
 		if err != nil {
 			return passing("%v", err)
 		}
-		record, secrets, err = keys.OpenRecord(base, r.Data, j.id.String())
+		record, secrets, err = keys.OpenRecord(base, r.Data, j.call.String())
 	}
 	if err != nil {
 		return &fault{err: &queue.Error{Type: queue.ErrInputDamaged, Message: "cannot read the record of the function: " + err.Error()}}
@@ -129,11 +129,11 @@ func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.O
 		return nil, err
 	}
 	base, rest := frame.SplitRecord(plain)
-	r := &queue.OpaqueRecord{Data: keys.SealRecord(rest, j.secrets.Load().Secrets(), j.id.String()), Code: j.recordCode}
+	r := &queue.OpaqueRecord{Data: keys.SealRecord(rest, j.secrets.Load().Secrets(), j.call.String()), Code: j.recordCode}
 	if bytes.Equal(base, j.recordBase.plain) {
 		r.Base = j.recordBase.digest
 	} else if base != nil {
-		if r.Base, err = put(ctx, rs.cfg.Blobs, keys.SealBase(base, j.id.String())); err != nil {
+		if r.Base, err = put(ctx, rs.cfg.Blobs, keys.SealBase(base, j.call.String())); err != nil {
 			return nil, err
 		}
 	}

@@ -48,6 +48,7 @@ func (t *session) unreported() int { return len(t.out) + t.sending + t.late }
 type job struct {
 	session     *session
 	id          queue.ID
+	call        queue.ID // owner of its records, see queue.View.CallID
 	fence       queue.Fence
 	namespace   string
 	continues   bool // from a record

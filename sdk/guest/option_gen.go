@@ -37,7 +37,7 @@ func Memory(value int64) Option { return setSize("memory", value) }
 // The value is "late" or "early".
 func Ack(value string) Option { return setDefault("ack", value) }
 
-// MaxDeliveries is the number of lost workers after which the task becomes a dead letter.
+// MaxDeliveries is the number of lost workers or sandboxes after which the task becomes a dead letter.
 func MaxDeliveries(value int) Option { return setInRange("max_deliveries", value, 1, 10000) }
 
 // FairnessKey is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does

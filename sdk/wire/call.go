@@ -72,7 +72,7 @@ type Call struct {
 	// Ack is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost,
 	// the task fails with the error type "worker_lost".
 	Ack string `json:"ack,omitempty" scope:"task" enum:"late,early" default:"late"`
-	// MaxDeliveries is the number of lost workers after which the task becomes a dead letter.
+	// MaxDeliveries is the number of lost workers or sandboxes after which the task becomes a dead letter.
 	MaxDeliveries *int `json:"max_deliveries,omitempty" scope:"task" range:"1,10000" default:"3"`
 
 	// ID is an id of your choice for the task, with up to 255 printable ASCII characters and

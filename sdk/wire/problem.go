@@ -67,6 +67,7 @@ const (
 	CodeNamespaceStopped = "namespace_stopped" // the namespace accepts no new work
 	CodeModuleStopped    = "module_stopped"    // the module accepts no new calls
 	CodeNoSecretsKey     = "no_secrets_key"
+	CodeChoiceRequired   = "choice_required"
 	CodeAlreadyEnded     = "already_ended"
 	CodeRunning          = "running"
 	CodeNameTaken        = "name_taken"

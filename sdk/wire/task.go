@@ -106,6 +106,8 @@ type Task struct {
 	RetryOf   string `json:"retry_of,omitempty"`
 	RetriedAs string `json:"retried_as,omitempty"`
 	Dismissed bool   `json:"dismissed,omitempty"` // a person has dismissed the failure
+	// ResumePoint is set for a failed durable function. Its retry needs resume or from_start.
+	ResumePoint *ResumePoint `json:"resume_point,omitempty"`
 	// WorkflowRun and Node name the step to which a failed task belongs. Lists omit them.
 	WorkflowRun string `json:"workflow_run,omitempty"`
 	Node        string `json:"node,omitempty"`
@@ -252,9 +254,21 @@ const (
 	UpdateEnd      = "end" // the last event
 )
 
+// ResumePoint describes where a failed durable function would continue.
+type ResumePoint struct {
+	Waited          bool `json:"waited"`           // GET /v1/tasks/{id}/stack shows its last wait
+	Committed       bool `json:"committed"`        // it continues after an exactly_once commit that followed its last wait
+	StartedChildren bool `json:"started_children"` // the failed attempt has started tasks since that wait
+	Until           Time `json:"until,omitzero"`   // until when it can be resumed; absent if it can only start again
+}
+
 // RetryOne is the body of POST /v1/tasks/{id}/retry.
 type RetryOne struct {
 	Version uint32 `json:"version,omitempty"` // of the task's module; the default is the current one
+	// Resume continues a durable function from its last wait or commit, with the code that it had.
+	Resume bool `json:"resume,omitempty"`
+	// FromStart calls a durable function again from its first line, which repeats its finished steps.
+	FromStart bool `json:"from_start,omitempty"`
 }
 
 // TaskRetry is the response to POST /v1/tasks/{id}/retry. The result of a task never
@@ -287,6 +301,10 @@ type RetryMany struct {
 	Limit     int               `json:"limit,omitempty" range:"1,10000" default:"1000"`
 	DryRun    bool              `json:"dry_run,omitempty"` // list the tasks without retrying them
 	Version   uint32            `json:"version,omitempty"` // of the tasks' module; the default is the current one
+	// Resume continues a durable function from its last wait or commit, with the code that it had.
+	Resume bool `json:"resume,omitempty"`
+	// FromStart calls a durable function again from its first line, which repeats its finished steps.
+	FromStart bool `json:"from_start,omitempty"`
 }
 
 // RetriedMany is the response to a RetryMany.

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -29,15 +30,16 @@ func sizeOf(name string, small int) int {
 	return small
 }
 
-func pushFile(t testing.TB, c *windrow.Client, name string) {
+func pushFile(t testing.TB, c *windrow.Client, name string) (module *wire.Module) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/" + name + ".py")
 	if err == nil {
-		_, err = source.Push(t, c, name, name+".py", map[string]string{name + ".py": string(text)})
+		module, err = source.Push(t, c, name, name+".py", map[string]string{name + ".py": string(text)})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	return module
 }
 
 // submitEach submits calls whose argument depends on their number.
@@ -54,12 +56,29 @@ func submitEach(t testing.TB, c *windrow.Client, task string, count int, argumen
 	return ids
 }
 
-func resultOf[T any](t testing.TB, c *windrow.Client, id string) (result T) {
+func awaitEnd(t testing.TB, c *windrow.Client, id string) *wire.Task {
 	t.Helper()
 	task, err := c.Tasks.Wait(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return task
+}
+
+// endOf returns the state of a task, with its result or the type of its failure.
+func endOf(task *wire.Task) string {
+	switch task.State {
+	case wire.StateSuccess:
+		return "success " + cmp.Or(string(task.Result), "null")
+	case wire.StateFailure:
+		return "failure " + task.Error.Type
+	}
+	return task.State
+}
+
+func resultOf[T any](t testing.TB, c *windrow.Client, id string) (result T) {
+	t.Helper()
+	task := awaitEnd(t, c, id)
 	if task.State != "success" || json.Unmarshal(task.Result, &result) != nil {
 		t.Fatalf("task %s is %s: %s %+v", id, task.State, task.Result, task.Error)
 	}
@@ -152,16 +171,11 @@ func TestFunctions_surviveKillsAndAnUpgrade(t *testing.T) {
 // TestFunctions_transferExactlyOnce compares the accounts with the variables of the functions that have changed them.
 func TestFunctions_transferExactlyOnce(t *testing.T) {
 	checkout.OnlyFull(t) // it installs Django
-	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "tools", "constraints.txt"))
 	const tasks, each = 5, 50
 	db, transfers := testservice.Postgres(t), sizeOf("TRANSFERS", 4*tasks*each)
 	c := testnode.NewCluster(t, 1, "--role", "server", "--egress-allow", "127.0.0.1", "--secrets-key-file", secretsKey(t))
 	cl, first, second := c.Client(), c.AddWorker(), c.AddWorker()
-	_, err := cl.Connections.Put(t.Context(), "db", wire.ConnectionSettings{
-		URI: databaseURL(db), Extra: map[string]json.RawMessage{"exactly_once": []byte("true")}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	connectExactlyOnce(t, cl, db)
 	pushFile(t, cl, "bank")
 	if _, err := windrow.Run[any](t.Context(), cl, wire.Call{Task: "bank.create"}); err != nil {
 		t.Fatal(err)
@@ -218,14 +232,39 @@ func databaseURL(db *testservice.Server) string {
 	return fmt.Sprintf("postgres://%s:%s@%s/%s?sslmode=require", db.Login, db.Password, db.Addr(), db.Database)
 }
 
-func query[T any](t *testing.T, db *testservice.Server, sql string) (value T) {
+// connectExactlyOnce creates the connection db, and pins the versions of the drivers that the test's modules install.
+func connectExactlyOnce(t *testing.T, c *windrow.Client, db *testservice.Server) {
+	t.Helper()
+	t.Setenv("PIP_CONSTRAINT", filepath.Join(checkout.Root(t), "tools", "constraints.txt"))
+	settings := wire.ConnectionSettings{URI: databaseURL(db), Extra: map[string]json.RawMessage{"exactly_once": []byte("true")}}
+	if _, err := c.Connections.Put(t.Context(), "db", settings); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func dial(t *testing.T, db *testservice.Server) *pgx.Conn {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), databaseURL(db))
-	if err == nil {
-		err = conn.QueryRow(t.Context(), sql).Scan(&value)
-		_ = conn.Close(t.Context())
-	}
 	if err != nil {
+		t.Fatal(err)
+	}
+	return conn
+}
+
+func execute(t *testing.T, db *testservice.Server, sql string) {
+	t.Helper()
+	conn := dial(t, db)
+	defer conn.Close(t.Context())
+	if _, err := conn.Exec(t.Context(), sql); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func query[T any](t *testing.T, db *testservice.Server, sql string) (value T) {
+	t.Helper()
+	conn := dial(t, db)
+	defer conn.Close(t.Context())
+	if err := conn.QueryRow(t.Context(), sql).Scan(&value); err != nil {
 		t.Fatal(err)
 	}
 	return value

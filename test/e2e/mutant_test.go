@@ -51,7 +51,7 @@ var mutants = []mutant{
 		"fenceAfter = 4 * time.Second", "fenceAfter = 400 * time.Second"}},
 		"TestPartitionedWorker", "first sandbox was killed|waited"},
 	{"a transaction commits exactly once", []change{{"runtime/sandbox/commitmarkers.go", "if from.CommitMarkers != nil &&", "if false &&"}},
-		"TestSessions ./runtime/host", "already exists|AssertionError"},
+		"TestSessions ./runtime/host", "already exists|AssertionError|does not end"},
 	{"a tick fires once", []change{{"cluster/state/schedules.go",
 		"	sc.scheduleChanged(s)\n	s.seen, s.next = max(c.Expected, c.Tick), c.Next\n", "	sc.scheduleChanged(s)\n	s.seen = max(c.Expected, c.Tick)\n"}},
 		"TestTickFiresOnce ./cluster/state", "fired twice"},

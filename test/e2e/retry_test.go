@@ -82,7 +82,7 @@ func TestRetry_afterALookAtTheOverview(t *testing.T) {
 		}
 		return err
 	})
-	_, err = c.Tasks.Retry(ctx, done.IDs[0], 0)
+	_, err = c.Tasks.Retry(ctx, done.IDs[0], wire.RetryOne{})
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) || refused.Code != "conflict" {
 		t.Errorf("a second retry: %v", err)
@@ -180,7 +180,7 @@ func TestRetry_itemOfARunningMapIsRefused(t *testing.T) {
 		}
 		return err
 	})
-	if _, err := c.Tasks.Retry(ctx, failed[0].ID, 0); err == nil || !strings.Contains(err.Error(), "still running") {
+	if _, err := c.Tasks.Retry(ctx, failed[0].ID, wire.RetryOne{}); err == nil || !strings.Contains(err.Error(), "still running") {
 		t.Errorf("the retry of %+v: %v", failed[0].Error, err)
 	}
 	if done, err := c.Tasks.RetryMany(ctx, wire.RetryMany{Task: "fail.main"}); err != nil || done.Retried != 0 {

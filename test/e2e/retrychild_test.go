@@ -18,7 +18,7 @@ func TestRetry_inAChildRunRepeatsNoSuccessfulTask(t *testing.T) {
 			r := startRepair(t, `{"tasks": {"first": {"task": "echo.main", "input": 7}, "mails": {"map": {"over": [0, 3], "do": {"task": "fail.main"}}, "after": ["first"]},
 				"last": {"task": "echo.main", "input": 42, "after": ["mails"]}}}`, `{"tasks": {"load": `+node+`}}`)
 			child := r.wait().Tasks["load"].Runs[0]
-			_, one := r.c.Tasks.Retry(t.Context(), r.tasks("fail.main", "failure")[0].ID, 0)
+			_, one := r.c.Tasks.Retry(t.Context(), r.tasks("fail.main", "failure")[0].ID, wire.RetryOne{})
 			_, all := r.c.Tasks.RetryMany(t.Context(), wire.RetryMany{Task: "fail.main"})
 			_, dry := r.c.Tasks.RetryMany(t.Context(), wire.RetryMany{Task: "fail.main", DryRun: true})
 			for _, err := range []error{one, all, dry} {

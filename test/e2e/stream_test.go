@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -54,7 +53,7 @@ func pongServer(t *testing.T) (addr *net.TCPAddr, asked <-chan string) {
 }
 
 // TestStreams lets a task use a connection of the type tcp, on a worker and on a server.
-// If the server that connects the worker is lost, the task sees that. If the system never
+// If the server that connects the worker is lost, the task runs again and sees no error. If the system never
 // answers, the task ends at its deadline.
 func TestStreams(t *testing.T) {
 	t.Parallel()
@@ -101,9 +100,17 @@ func TestStreams(t *testing.T) {
 			}
 			cluster.Kill()
 			cluster.Start()
-			got, err := cluster.Client().Tasks.Wait(ctx, sent.ID)
-			if err != nil || !strings.Contains(string(got.Result), "f3ffffff") { // −13
-				t.Errorf("after the loss of the server: %s %+v %v", got.Result, got.Error, err)
+			testnode.Poll(t, "a second delivery", func() error {
+				select {
+				case <-asked:
+					return nil
+				default:
+					got, err := c.Tasks.Get(ctx, sent.ID)
+					return fmt.Errorf("%+v: %w", got, err)
+				}
+			})
+			if _, err := c.Tasks.Revoke(ctx, sent.ID, true); err != nil {
+				t.Error(err)
 			}
 		})
 	}

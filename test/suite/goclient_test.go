@@ -104,7 +104,7 @@ func goCalls(c *windrow.Client) map[string]goCall {
 			return c.Workflows.Start(ctx, argument[string](s, 0), argument[wire.WorkflowStart](s, 1))
 		},
 		"retry_task": func(ctx context.Context, s clientStep) (any, error) {
-			return c.Tasks.Retry(ctx, argument[string](s, 0), option[uint32](s, "version"))
+			return c.Tasks.Retry(ctx, argument[string](s, 0), wire.RetryOne{Version: option[uint32](s, "version")})
 		},
 		"signal_run": func(ctx context.Context, s clientStep) (any, error) {
 			return c.Runs.Signal(ctx, argument[string](s, 0), argument[string](s, 1), s.Args[2])

@@ -63,3 +63,33 @@ test('A durable function shows its line, receives a signal and cleans up', async
   await page.getByRole('button', { name: 'Revoke', exact: true }).click();
   await page.getByRole('log').getByText('cleaned up').waitFor();
 });
+
+const failing = `from windrow import context, sleep, task
+@task
+def transfer():
+    first = context.task_id
+    sleep(0)
+    assert context.attempt == 1
+    return first
+`;
+
+test('The retry of a durable function asks where to continue', async (t) => {
+  const node = await startNode();
+  t.after(() => node.stop());
+  await writeFile(join(node.dir, 'bank.py'), failing);
+  await promisify(execFile)(CLI, ['push', join(node.dir, 'bank.py'), '--server', node.origin]);
+  const { id } = await node.api('POST', 'tasks', { task: 'bank.transfer' });
+  await node.api('GET', `tasks/${id}?wait=20s`);
+
+  const { page } = await open(node.origin, { path: `#/tasks/${id}` });
+  await page.getByRole('button', { name: 'Retry', exact: true }).click();
+  const dialog = page.getByRole('dialog', { name: 'Retry bank.transfer?' });
+  await dialog.getByText('bank.py:5 in transfer').waitFor();
+  await dialog.getByRole('radio', { name: /^Resume/ }).check();
+  await accessible(page, 'the choice of a retry');
+  await shoot(page, 'resume');
+  await dialog.getByRole('button', { name: 'Retry', exact: true }).click();
+  await page.getByText('Retried bank.transfer as').waitFor();
+  const { retried_as: next } = await node.api('GET', `tasks/${id}`);
+  assert.equal((await node.api('GET', `tasks/${next}?wait=20s`)).result, id);
+});

@@ -65,6 +65,7 @@ const (
 	KindFailedRecord   = 'Z' // record of the last failed attempt, by task id
 	KindSignal         = 'G' // value of a signal in an inbox, by task id and number
 	KindHeldRun        = 'U' // ended run whose result a task can still ask for, by run id
+	KindFailedCall     = 'T' // failed durable function that a person can resume, by the id of its call
 )
 
 // Prefix returns the common prefix of all keys of one kind.

@@ -23,7 +23,7 @@ var optionHelp = map[string]string{
 	"Retry.On":             "error types to retry, instead of all except fatal",
 	"Retry.NotOn":          "error types that are never retried",
 	"Call.Ack":             "moment to acknowledge the task; \"early\" runs it at most once",
-	"Call.MaxDeliveries":   "number of lost workers after which the task becomes a dead letter",
+	"Call.MaxDeliveries":   "number of lost workers or sandboxes after which the task becomes a dead letter",
 	"Call.IdempotencyKey":  "makes the call safe to repeat: for 24 hours, the same key returns the same task",
 	"Call.UniqueKey":       "rejects the call while an unfinished task has the same key",
 	"ConcurrencyKey.Key":   "a key whose tasks run one at a time, or up to the concurrency limit",

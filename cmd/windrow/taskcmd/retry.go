@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,7 +30,10 @@ For a task of a workflow run, its step and everything downstream run again inste
 Without IDs, the filters select the tasks, newest first. Tasks that were already retried
 are left out.
 
-A retry runs the current version of the code, unless you name another with --version.`,
+A retry runs the current version of the code, unless you name another with --version.
+
+A durable function that has waited or committed needs --resume or --from-start. Without
+either, the command shows where it would continue and what it has done since.`,
 		Example: `  windrow task retry 2f1c9a04
   windrow task retry --task crm.sync_contact --since 1h --dry-run
   windrow task retry --cause 5d1f0c9a2b7e4438`,
@@ -58,7 +64,10 @@ A retry runs the current version of the code, unless you name another with --ver
 				return g.retryMany(cmd.Context(), c, which)
 			}
 			return g.app.Each(cmd.Context(), args, func(ctx context.Context, id string) error {
-				t, err := c.Tasks.Retry(ctx, id, which.Version)
+				t, err := c.Tasks.Retry(ctx, id, wire.RetryOne{Version: which.Version, Resume: which.Resume, FromStart: which.FromStart})
+				if windrow.HasCode(err, wire.CodeChoiceRequired) && !g.app.JSON() {
+					return g.explainChoice(ctx, c, id, err)
+				}
 				if err != nil {
 					return err
 				}
@@ -85,11 +94,59 @@ A retry runs the current version of the code, unless you name another with --ver
 	f.StringVar(&until, "until", "", "tasks that failed before a `TIME`, or an age ago")
 	f.IntVar(&which.Limit, "limit", 0, "retry at most `N`")
 	f.Uint32Var(&which.Version, "version", 0, "run version `N` of the module (default the current one)")
+	f.BoolVar(&which.Resume, "resume", false, "continue durable functions from their last wait or commit, with their old code")
+	f.BoolVar(&which.FromStart, "from-start", false, "call durable functions again from their first line, which repeats their steps")
 	f.BoolVar(&which.DryRun, "dry-run", false, "only list the tasks")
 	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
 	g.app.CompleteFlag(cmd, "task", cli.CallNames)
 	g.app.CompleteFlag(cmd, "cause", cli.Causes)
 	return cmd
+}
+
+// shownLogLines is the number of lines of a failed attempt's log that explainChoice shows.
+const shownLogLines = 30
+
+// explainChoice shows what a retry of a durable function would repeat, and returns an error that names the flags to choose from.
+// It leaves out the line and the log if the user may not read them.
+func (g *Group) explainChoice(ctx context.Context, c *windrow.Client, id string, refusal error) error {
+	t, err := c.Tasks.Get(ctx, id)
+	if err != nil || t.ResumePoint == nil { // the refusal names the function, which is a parent of this task
+		return refusal
+	}
+	point := t.ResumePoint
+	if !point.Until.After(time.Now()) {
+		return errors.New("the function has waited or committed, and cannot be resumed: add --from-start to repeat all of its steps")
+	}
+	var text strings.Builder
+	if point.Committed {
+		text.WriteString("The function would resume right after its last exactly_once commit.\n")
+	} else {
+		text.WriteString("The function would resume at its last wait, which returns the same answer as before.\n")
+	}
+	if stack, err := c.Tasks.Stack(ctx, id); err == nil {
+		text.WriteString("Its last wait:\n")
+		for _, f := range stack.Frames {
+			fmt.Fprintf(&text, "  %s:%d in %s: %s\n", f.File, f.Line, f.Function, f.Code)
+		}
+	}
+	text.WriteString("Its last attempt:\n")
+	if point.StartedChildren {
+		text.WriteString("  started other tasks. Those after the resume point would start again\n")
+	}
+	if log, err := c.Tasks.Logs(ctx, id, windrow.LogOptions{Attempt: t.Attempt}); err == nil {
+		defer log.Close()
+		all, _ := io.ReadAll(log) // a part of it helps too
+		lines := slices.Collect(strings.Lines(string(all)))
+		for _, line := range lines[max(0, len(lines)-shownLogLines):] {
+			fmt.Fprintln(&text, "  |", strings.TrimSuffix(line, "\n"))
+		}
+	}
+	failure, _, _ := strings.Cut(cli.ErrorText(t.Error), "\n")
+	fmt.Fprintf(&text, "  failed with %s\nResuming does not undo what its error handlers and finally blocks have done.\n", failure)
+	if err := cli.CopyText(g.app.Out, strings.NewReader(text.String()), g.app.Screen.Terminal); err != nil {
+		return err
+	}
+	return errors.New("nothing was retried: add --resume to continue there with the old code, or --from-start to repeat all steps with the current code")
 }
 
 // NoteOldSteps warns if a repaired run has other steps than the current version of its workflow.
@@ -156,6 +213,9 @@ func (g *Group) retryMany(ctx context.Context, c *windrow.Client, which wire.Ret
 	code := "the current version"
 	if which.Version != 0 {
 		code = fmt.Sprint("version ", which.Version)
+	}
+	if which.Resume {
+		code += ", except that resumed functions keep theirs"
 	}
 	fmt.Fprintln(g.app.Out, "retried "+terminal.Counted(sum.Retried, "task")+" with "+code)
 	if len(sum.Runs) > 0 {

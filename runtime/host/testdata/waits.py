@@ -14,3 +14,15 @@ def steps(n: int):
         sleep(1)
     assert time.monotonic() > began
     return drawn
+
+
+@task
+def holds_much():
+    data = bytearray(random.randbytes(3_000_000))
+    for step in range(6):
+        if step == 3:
+            data.reverse()
+        data[step * 100_000] = step
+        expected = hash(bytes(data[::50]))
+        sleep(0)
+        assert hash(bytes(data[::50])) == expected

@@ -45,7 +45,7 @@ export interface CallOptions {
   retry?: number | RetryPolicy;
   /** The moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** The number of lost workers after which the task becomes a dead letter. */
+  /** The number of lost workers or sandboxes after which the task becomes a dead letter. */
   maxDeliveries?: number;
   /** Limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrencyKey?: string | { key: string; limit?: number };

@@ -71,7 +71,7 @@ class Call(_Call, total=False):
     ack: Literal["late", "early"]
     """`ack` is the moment to acknowledge the task; `early` runs it at most once. If the worker of such a task is lost, the task fails with the error type `worker_lost`."""
     max_deliveries: int
-    """`max_deliveries` is the number of lost workers after which the task becomes a dead letter."""
+    """`max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter."""
     id: str
     """`id` is an id of your choice for the task, with up to 255 printable ASCII characters and without `/`. All requests accept it instead of the task's own id."""
     idempotency_key: str
@@ -362,6 +362,22 @@ class Replayed(TypedDict):
     more: bool
 
 
+class _ResumePoint(TypedDict):
+    waited: bool
+    """GET /v1/tasks/{id}/stack shows its last wait"""
+    committed: bool
+    """it continues after an exactly_once commit that followed its last wait"""
+    started_children: bool
+    """the failed attempt has started tasks since that wait"""
+
+
+class ResumePoint(_ResumePoint, total=False):
+    """ResumePoint describes where a failed durable function would continue."""
+
+    until: Time
+    """until when it can be resumed; absent if it can only start again"""
+
+
 class _RetriedMany(TypedDict):
     retried: int
     """number of failed tasks in `ids`"""
@@ -424,6 +440,10 @@ class RetryMany(TypedDict, total=False):
     """list the tasks without retrying them"""
     version: int
     """of the tasks' module; the default is the current one"""
+    resume: bool
+    """`resume` continues a durable function from its last wait or commit, with the code that it had."""
+    from_start: bool
+    """`from_start` calls a durable function again from its first line, which repeats its finished steps."""
 
 
 class RevokeMany(TypedDict, total=False):
@@ -711,6 +731,8 @@ class Task(_Task, total=False):
     retried_as: str
     dismissed: bool
     """a person has dismissed the failure"""
+    resume_point: ResumePoint
+    """`resume_point` is set for a failed durable function. Its retry needs resume or from_start."""
     workflow_run: str
     """`workflow_run` and `node` name the step to which a failed task belongs. Lists omit them."""
     node: str

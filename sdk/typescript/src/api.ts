@@ -216,7 +216,7 @@ export interface Branch {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
@@ -310,7 +310,7 @@ export interface Call {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
@@ -797,7 +797,7 @@ export interface MapBody {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
@@ -1145,7 +1145,7 @@ export interface Problem {
   title: string;
   status: number;
   detail?: string;
-  code: "already_ended" | "ambiguous_id" | "bad_request" | "busy" | "conflict" | "digest_mismatch" | "disk_full" | "duplicate" | "exists" | "forbidden" | "forbidden_host" | "forbidden_origin" | "header_too_large" | "idempotency_conflict" | "idempotency_full" | "internal" | "invalid_field" | "invalid_json" | "invalid_module" | "method_not_allowed" | "missing_parts" | "module_in_use" | "module_not_found" | "module_stopped" | "name_taken" | "namespace_stopped" | "no_leader" | "no_role" | "no_route" | "no_secrets_key" | "not_a_number" | "not_assigned" | "not_found" | "pool_not_found" | "pool_too_small" | "provider_failed" | "quota_exceeded" | "running" | "session_ended" | "settings_full" | "signin_failed" | "stage_expired" | "task_not_found" | "throttle_full" | "throttled" | "timeout" | "too_large" | "too_many_queues" | "too_many_schedules" | "too_many_webhooks" | "unauthorized" | "unknown_outcome" | "unsupported" | "unsupported_media_type" | "version";
+  code: "already_ended" | "ambiguous_id" | "bad_request" | "busy" | "choice_required" | "conflict" | "digest_mismatch" | "disk_full" | "duplicate" | "exists" | "forbidden" | "forbidden_host" | "forbidden_origin" | "header_too_large" | "idempotency_conflict" | "idempotency_full" | "internal" | "invalid_field" | "invalid_json" | "invalid_module" | "method_not_allowed" | "missing_parts" | "module_in_use" | "module_not_found" | "module_stopped" | "name_taken" | "namespace_stopped" | "no_leader" | "no_role" | "no_route" | "no_secrets_key" | "not_a_number" | "not_assigned" | "not_found" | "pool_not_found" | "pool_too_small" | "provider_failed" | "quota_exceeded" | "running" | "session_ended" | "settings_full" | "signin_failed" | "stage_expired" | "task_not_found" | "throttle_full" | "throttled" | "timeout" | "too_large" | "too_many_queues" | "too_many_schedules" | "too_many_webhooks" | "unauthorized" | "unknown_outcome" | "unsupported" | "unsupported_media_type" | "version";
   /** `field` is the path of the invalid field. `line` is the number of the call in a batch, counted from 1. */
   field?: string;
   line?: number;
@@ -1240,6 +1240,18 @@ export interface RestoreMissing {
   missing: string[];
 }
 
+/** ResumePoint describes where a failed durable function would continue. */
+export interface ResumePoint {
+  /** GET /v1/tasks/{id}/stack shows its last wait */
+  waited: boolean;
+  /** it continues after an exactly_once commit that followed its last wait */
+  committed: boolean;
+  /** the failed attempt has started tasks since that wait */
+  started_children: boolean;
+  /** until when it can be resumed; absent if it can only start again */
+  until?: Time;
+}
+
 /** RetriedMany is the response to a RetryMany. */
 export interface RetriedMany {
   /** number of failed tasks in `ids` */
@@ -1296,12 +1308,20 @@ export interface RetryMany {
   dry_run?: boolean;
   /** of the tasks' module; the default is the current one */
   version?: number;
+  /** `resume` continues a durable function from its last wait or commit, with the code that it had. */
+  resume?: boolean;
+  /** `from_start` calls a durable function again from its first line, which repeats its finished steps. */
+  from_start?: boolean;
 }
 
 /** RetryOne is the body of POST /v1/tasks/{id}/retry. */
 export interface RetryOne {
   /** of the task's module; the default is the current one */
   version?: number;
+  /** `resume` continues a durable function from its last wait or commit, with the code that it had. */
+  resume?: boolean;
+  /** `from_start` calls a durable function again from its first line, which repeats its finished steps. */
+  from_start?: boolean;
 }
 
 /** Revoke is the body of POST /v1/tasks/{id}/revoke. */
@@ -1369,7 +1389,7 @@ export interface Route {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
@@ -1707,7 +1727,7 @@ export interface ScheduleDefinition {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
@@ -1878,7 +1898,7 @@ export interface ShortCircuit {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;
@@ -2204,6 +2224,8 @@ export interface Task {
   retried_as?: string;
   /** a person has dismissed the failure */
   dismissed?: boolean;
+  /** `resume_point` is set for a failed durable function. Its retry needs resume or from_start. */
+  resume_point?: ResumePoint;
   /** `workflow_run` and `node` name the step to which a failed task belongs. Lists omit them. */
   workflow_run?: string;
   node?: string;
@@ -2645,7 +2667,7 @@ export interface WorkflowGroup {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `concurrency_key` limits how many tasks with the same key run concurrently. A string is a key with a limit of 1. */
   concurrency_key?: ConcurrencyKey;
@@ -2726,7 +2748,7 @@ export interface WorkflowNode {
   retry?: Retry;
   /** `ack` is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost, the task fails with the error type "worker_lost". */
   ack?: "late" | "early";
-  /** `max_deliveries` is the number of lost workers after which the task becomes a dead letter. */
+  /** `max_deliveries` is the number of lost workers or sandboxes after which the task becomes a dead letter. */
   max_deliveries?: number;
   /** `id` is an id of your choice for the task, with up to 255 printable ASCII characters and without "/". All requests accept it instead of the task's own id. */
   id?: string;

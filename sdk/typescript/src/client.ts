@@ -214,8 +214,8 @@ export class Client {
   }
 
   /** Runs a failed task or a dead letter again, as a new task with the current code or that of `version`. The step of a workflow run is cleared instead. */
-  retryTask(id: string, { version, signal }: Abortable & { version?: number } = {}): Promise<api.TaskRetry> {
-    return this.request("POST /v1/tasks/{id}/retry", { path: { id }, body: version ? { version } : {}, signal });
+  retryTask(id: string, { signal, ...body }: Abortable & api.RetryOne = {}): Promise<api.TaskRetry> {
+    return this.request("POST /v1/tasks/{id}/retry", { path: { id }, body, signal });
   }
 
   /** Retries the failed tasks that match, up to a limit. If `more` is true in the response, repeat the request. */

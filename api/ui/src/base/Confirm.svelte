@@ -27,8 +27,14 @@
         <Skeleton rows={3} />
       {/if}
     {/if}
+    {#each shown?.choices ?? [] as choice (choice)}
+      <label class="choice">
+        <input type="radio" name="choice" required value={choice} bind:group={confirmation.choice} />
+        {choice.label}
+      </label>
+    {/each}
     {#if confirmation.fault}<p class="fault" role="alert">{confirmation.fault}</p>{/if}
-    {#if shown?.command}<Command text={shown.command} />{/if}
+    {#if shown?.command}<Command text={[shown.command, confirmation.choice?.flag].filter(Boolean).join(' ')} />{/if}
     <div class="buttons">
       <button type="button" onclick={() => confirmation.close()}>Cancel</button>
       <button class={shown?.danger ? 'danger' : 'main'} disabled={confirmation.busy}>
@@ -39,6 +45,12 @@
 </Dialog>
 
 <style>
+  .choice {
+    display: flex;
+    flex-direction: row;
+    gap: var(--gap-2);
+    align-items: baseline;
+  }
   form {
     gap: var(--gap-4);
   }

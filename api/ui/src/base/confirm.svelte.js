@@ -5,6 +5,8 @@ class Confirmation {
   fault = $state('');
   /** preview is the result of the question's preview function. */
   preview = $state.raw();
+  /** choice is the selected one of the question's choices. */
+  choice = $state.raw();
 
   /**
    * ask shows a dialog before an action, and runs the action if the user agrees.
@@ -12,16 +14,18 @@ class Confirmation {
    *   title    the question, such as "Retry 103 tasks?"
    *   text     the consequences, in one or two sentences
    *   preview  async function that returns lines to list, such as the affected tasks
+   *   choices  list of {label, flag}, of which the user must select one. The flag is added to the command
    *   command  the equivalent command line, to copy
    *   action   the label of the button
    *   danger   true if the action cannot be undone
-   *   run      async function that does it. The dialog shows its errors.
+   *   run      async function that does it, with the selected choice. The dialog shows its errors.
    */
   async ask(question) {
     this.asked = question;
     this.fault = '';
     this.busy = false;
     this.preview = undefined;
+    this.choice = undefined;
     if (!question.preview) return;
     try {
       const lines = await question.preview();
@@ -35,7 +39,7 @@ class Confirmation {
     this.busy = true;
     this.fault = '';
     try {
-      await this.asked.run();
+      await this.asked.run(this.choice);
       this.asked = undefined;
     } catch (fault) {
       this.fault = fault.message;

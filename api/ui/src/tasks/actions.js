@@ -9,6 +9,18 @@ import { toasts } from '../base/toasts.svelte.js';
 // Number of tasks that a preview names.
 const NAMED = 8;
 
+// The two ways to retry a durable function that has waited or committed.
+const RESUME = {
+  label: 'Resume from the last wait or commit, with the old code',
+  flag: '--resume',
+  body: { resume: true },
+};
+const FROM_START = {
+  label: 'Start from the first line, which repeats all finished steps',
+  flag: '--from-start',
+  body: { from_start: true },
+};
+
 const quoted = (value) => (/^[\w.:=-]+$/.test(value) ? value : JSON.stringify(value));
 
 // Returns the filters of a request as flags of the command line.
@@ -23,15 +35,21 @@ function flags({ labels = {}, ...filter }) {
 /**
  * retryTasks runs failed tasks again after a preview. which is {ids}, {cause} or
  * other filters of POST /v1/tasks/retry. count can be undefined if nobody has
- * counted them yet. done is called afterwards.
+ * counted them yet. done is called afterwards. choices is set once the server has asked for one.
  */
-export function retryTasks(which, count, done) {
+export function retryTasks(which, count, done, choices) {
   const named = which.ids ? which.ids.map(brief).join(' ') : flags(which);
+  const askAgain = (fault) => {
+    if (fault.code === 'choice_required') retryTasks(which, count, done, [RESUME, FROM_START]);
+    throw fault;
+  };
   ask({
     title: count ? `Retry ${many(count, 'task')}?` : 'Retry all open failures that match?',
     text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Tasks of a workflow run again in their run, with all downstream steps. A map repeats all its failed items.',
     preview: async () => {
-      const all = await client.post('tasks/retry', { ...which, dry_run: true });
+      const all = await client
+        .post('tasks/retry', { ...which, ...(choices && FROM_START.body), dry_run: true })
+        .catch(askAgain);
       const running = all.running ? [`Left out, because still running: ${many(all.running, 'step')}`] : [];
       if (!all.ids.length) return ['None of them can be retried.', ...running];
       const rest = all.ids.length - NAMED;
@@ -46,12 +64,14 @@ export function retryTasks(which, count, done) {
         runs,
         items,
         ...running,
+        choices && 'Some are durable functions that have waited or committed. Choose how to retry those:',
       ].filter(Boolean);
     },
     command: `windrow task retry ${named}`,
+    choices,
     action: 'Retry',
-    run: async () => {
-      report(`Retried ${many(await retryAll(which), 'task')}`, {
+    run: async (choice) => {
+      report(`Retried ${many(await retryAll({ ...which, ...choice?.body }).catch(askAgain), 'task')}`, {
         href: route.href('tasks', '', { state: '', cause: '', open: '', q: '' }),
         text: 'Show',
       });
@@ -77,24 +97,56 @@ async function retryAll(which) {
   return sum;
 }
 
-/** retryTask runs a failed task again and opens the new one. */
+/** retryTask runs a failed task again and opens the new one. For a durable function, it first asks how. */
 export async function retryTask(task) {
   try {
-    const got = await client.post(`tasks/${encodeURIComponent(task.id)}/retry`, {});
-    if (got.run_id) {
-      report(`Retried ${got.nodes?.join(', ') || task.task} in its run`, {
-        href: route.href('runs', got.run_id),
-        text: 'Open run',
-      });
-    } else {
-      report(`Retried ${task.task} as ${brief(got.id)}${got.version ? `, with version ${got.version}` : ''}`);
-      route.go('tasks', got.id);
-    }
-    return got;
+    await sendRetry(task, {});
   } catch (fault) {
-    toasts.fail(fault);
-    return undefined;
+    if (fault.code === 'choice_required') askHowToRetry(task);
+    else toasts.fail(fault);
   }
+}
+
+async function sendRetry(task, body) {
+  const got = await client.post(`tasks/${encodeURIComponent(task.id)}/retry`, body);
+  if (got.run_id) {
+    report(`Retried ${got.nodes?.join(', ') || task.task} in its run`, {
+      href: route.href('runs', got.run_id),
+      text: 'Open run',
+    });
+  } else {
+    report(`Retried ${task.task} as ${brief(got.id)}${got.version ? `, with version ${got.version}` : ''}`);
+    route.go('tasks', got.id);
+  }
+}
+
+// Without a resume point of its own, the task is the child of a durable function that would run again.
+function askHowToRetry(task) {
+  const point = task.resume_point;
+  const resumable = !point || Date.parse(point.until) > Date.now();
+  ask({
+    title: `Retry ${task.task}?`,
+    text: `${point ? 'This function' : 'Its parent'} has already waited or committed. A retry does not undo what its error handlers and finally blocks have done.`,
+    preview: point && resumable && (() => describeResumePoint(task, point)),
+    choices: resumable ? [RESUME, FROM_START] : [FROM_START],
+    command: `windrow task retry ${brief(task.id)}`,
+    action: 'Retry',
+    run: (choice) => sendRetry(task, choice.body),
+  });
+}
+
+async function describeResumePoint(task, point) {
+  // Reading the stack needs a permission of its own.
+  const stack = point.waited && (await client.get(`tasks/${encodeURIComponent(task.id)}/stack`).catch(() => undefined));
+  const frame = stack?.frames?.at(-1);
+  return [
+    point.committed
+      ? 'It would resume right after its last exactly_once commit'
+      : 'It would resume at its last wait, which returns the same answer as before',
+    frame && `Last wait: ${frame.file}:${frame.line} in ${frame.function}: ${frame.code}`,
+    point.started_children && 'It has started other tasks. Those after the resume point would start again',
+    `Then it failed with ${task.error.type}: ${task.error.message.split('\n')[0]}`,
+  ].filter(Boolean);
 }
 
 /** dismiss removes failures from Home after a question. which is {ids} or {cause, last_at}. */

@@ -58,6 +58,7 @@ test("errors_haveTypesAndDecideAboutRetries", async () => {
     const { error } = await run(wrong, type);
     assert.equal(error.type, type);
     assert.equal(error.retry, retries[type]);
+    assert.equal(error.restart, retries[type] || undefined);
     assert.equal(error.after, type === "later" ? "5m" : undefined);
   }
   assert.match((await run(wrong, "TypeError")).log, /TypeError: .*\n +at .*task\.test\.js/);

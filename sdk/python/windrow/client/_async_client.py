@@ -168,12 +168,16 @@ class AsyncClient:
         """Revokes all tasks that match, and returns their number. With a limit it sends one request, else as many as needed."""
         return await self._transport.run(_plans.revoke_all(self._cluster, which))
 
-    async def retry_task(self, id: str, version: int | None = None) -> api.TaskRetry:
+    async def retry_task(
+        self, id: str, version: int | None = None, *, resume: bool = False, from_start: bool = False
+    ) -> api.TaskRetry:
         """Runs a failed task or a dead letter again, as a new task. The step of a workflow run is cleared instead.
 
         It runs the current version of the task's module, unless ``version`` names another.
+        A durable function that has waited or committed needs ``resume`` or ``from_start``.
         """
-        body = {"version": version} if version else None
+        options = {"version": version, "resume": resume, "from_start": from_start}
+        body = {name: value for name, value in options.items() if value} or None
         return await self._transport.run(post(self._cluster, path("tasks", id, "retry"), body))
 
     async def retry_tasks(self, which: api.RetryMany) -> api.RetriedMany:
