@@ -202,8 +202,8 @@ func (rs *runs) deleteFinished(c *command.DeleteFinished) command.Result {
 }
 
 func (rs *runs) deleteTask(namespace string, f *command.FinishedTask) bool {
-	if rs.runTable.byID[f.ID.Run()] != nil {
-		return false // the run still needs the task's record
+	if rs.runTable.byID[f.ID.Run()] != nil || rs.runTable.items[f.ID.Run()] != nil {
+		return false // the run, or the workflow run of its map, still needs the task's record and blobs
 	}
 	if t := rs.taskTable.byID[f.ID]; t != nil {
 		if t.flags&flagDead == 0 || t.flags&flagRun != 0 || t.spec.Namespace != namespace {
