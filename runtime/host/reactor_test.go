@@ -164,9 +164,9 @@ func TestAsks(t *testing.T) {
 	if d := o.Defer; !o.OK || len(o.Children) != 1 || d == nil || !d.Replace || len(d.Wait) != 1 || d.Wait[0] != o.Children[0].ID {
 		t.Errorf("replace: %+v %+v %+v", o.Children, o.Defer, o.Error)
 	}
-	// The requests of a failed attempt are ignored.
+	// A failed attempt starts its children, but does not wait.
 	o = run(t, h, call(m, "asked_in_vain", "{}"))
-	if o.OK || o.Error.Type != "changed_my_mind" || o.Children != nil || o.Defer != nil {
+	if o.OK || o.Error.Type != "changed_my_mind" || len(o.Children) != 1 || o.Defer != nil {
 		t.Errorf("asked in vain: %+v %+v", o, o.Error)
 	}
 	if o := run(t, h, call(m, "wrong_asks", "{}")); !o.OK || string(o.Result) != "true" || o.Children != nil || o.Defer != nil {

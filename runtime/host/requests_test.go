@@ -55,7 +55,7 @@ func TestReadAsksRefuses(t *testing.T) {
 		t.Errorf("an honest child: %+v, %+v", o, o.Error)
 	}
 	o = outcome(&Attempt{Output: OutputJSON}, &frame.Result{Exit: frame.ExitOK, Output: []byte("{"), Requests: []byte(child(made, `{}`)), Started: madeAt})
-	if o.OK || o.Children != nil {
+	if o.OK || len(o.Children) != 1 {
 		t.Errorf("a bad output: %+v", o)
 	}
 }
@@ -80,4 +80,20 @@ func FuzzAsks(f *testing.F) {
 			t.Fatalf("%+v", wait)
 		}
 	})
+}
+
+func TestKeptChildren_surviveAKillAtAnyByte(t *testing.T) {
+	const first = `{"id":"01940000-0000-7000-8000-000000000000","canvas":{}}`
+	const list = first + `,{"id":"01940000-0000-7000-8000-000100000000","canvas":{}}`
+	const started = 0x019400000000 * 1e6
+	var k keptChildren
+	for i := range len(list) {
+		k.add(7, []byte{list[i]})
+		if got, want := len(k.of(7, &Attempt{}, started)), strings.Count(list[:i+1], "}}"); got != want {
+			t.Fatalf("%s: %d children", list[:i+1], got)
+		}
+	}
+	if other := k.of(8, &Attempt{}, started); other != nil {
+		t.Errorf("the next attempt has %v", other)
+	}
 }

@@ -1,11 +1,13 @@
 package host
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
@@ -139,6 +141,27 @@ func TestStop_endsScripts(t *testing.T) {
 		}
 		if after := processes(h); !slices.Equal(before, after) {
 			t.Errorf("%s: the sandbox processes were %v, and are now %v", c.language, before, after)
+		}
+	}
+}
+
+func TestInterrupt_killsOnlyAfterTheGracePeriod(t *testing.T) {
+	h := newLanguageHost(t)
+	m := sourceModule(t, source.Manifest{Language: "python", Entry: "endless"}, map[string]string{"endless.py": "testdata/endless.py"})
+	if o := run(t, h, call(m, "count", "{}")); !o.OK {
+		t.Fatalf("%+v", o.Error)
+	}
+	for _, c := range []struct{ task, errType, interruption string }{
+		{"sleeps", "", queue.ErrRevoked},
+		{"loop", queue.ErrRevoked, ""},
+		{"cleans_up", queue.ErrTimeout, queue.ErrRevoked},
+	} {
+		a := within(time.Minute, call(m, c.task, "{}"))
+		a.OnBegin = func(time.Time) { go h.Interrupt(a.ID) }
+		o := run(t, h, a)
+		killedEarly := !o.OK && o.Usage.WallNanos < int64(frame.CancelGrace)
+		if cmp.Or(o.Error, &queue.Error{}).Type != c.errType || o.Interruption != c.interruption || killedEarly {
+			t.Errorf("%s: %+v, %+v", c.task, o, o.Error)
 		}
 	}
 }

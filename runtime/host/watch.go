@@ -152,7 +152,7 @@ func (l *loop) endGrace(c *child) {
 		l.killFor(c, c.began, queue.ErrRevoked, "the attempt was cancelled")
 		return
 	}
-	reason := fmt.Sprintf("the task was cancelled, and its clean-up took longer than %s: begin a long clean-up with sleep(0)", frame.CancelGrace)
+	reason := fmt.Sprintf("the task was cancelled, and its clean-up took longer than %s: start a long clean-up with sleep(0)", frame.CancelGrace)
 	l.killFor(c, c.began, queue.ErrTimeout, reason)
 }
 

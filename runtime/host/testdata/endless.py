@@ -1,6 +1,7 @@
 """Tasks that never end, in ways that Python itself cannot interrupt."""
 
 import re
+import time
 
 from windrow import task
 
@@ -20,6 +21,19 @@ def catch():
             loop()
         except BaseException:
             pass
+
+
+@task
+def sleeps():
+    time.sleep(3600)
+
+
+@task
+def cleans_up():
+    try:
+        sleeps()
+    finally:
+        sleeps()
 
 
 @task

@@ -26,7 +26,7 @@ waiting = True
 
 def w(*args, **kwargs):
     if waiting:
-        sleep("1h")
+        sleep(0)  # a longer one is rejected beside other asyncio tasks
     return 7
 
 
