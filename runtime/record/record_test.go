@@ -132,3 +132,13 @@ func FuzzRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestLog_replaysUpToItsLimit(t *testing.T) {
+	answer := bytes.Repeat([]byte("x"), MaxLog-100)
+	var first, replay Log
+	first.Reset(true)
+	first.Bytes(Random, answer)
+	if err := replay.Start(first.Compressed()); err != nil || !bytes.Equal(replay.Bytes(Random, nil), answer) {
+		t.Errorf("a long log was not replayed: %v", err)
+	}
+}
