@@ -50,14 +50,15 @@ class Client {
 
   /**
    * @param {string} path
-   * @param {RequestInit & {query?: object, headers?: Record<string, string>}} [options]
+   * @param {RequestInit & {query?: object, headers?: Record<string, string>, onprogress?: Function}} [options]
    */
   async fetch(path, { query, headers = {}, ...init } = {}) {
     const token = this.token;
     if (token) headers.Authorization = `Bearer ${token}`;
     let answer;
     try {
-      answer = await fetch(this.url(path, query), { ...init, headers, cache: 'no-store' });
+      const send = init.onprogress ? fetchWithProgress : fetch;
+      answer = await send(this.url(path, query), { ...init, headers, cache: 'no-store' });
     } catch (fault) {
       if (fault.name === 'AbortError') throw fault;
       this.lost ||= this.answered;
@@ -111,20 +112,58 @@ class Client {
     return (await this.fetch(path, { method: 'POST', query, headers, body: JSON.stringify(body) })).json();
   }
 
+  /** postWithFiles works like post. With files, a list of {name, file}, it sends a form that has the body in one part. */
+  async postWithFiles(path, body, { part, files, signal, onprogress }) {
+    if (!files.length) return this.post(path, body);
+    const form = new FormData();
+    form.append(part, JSON.stringify(body));
+    for (const { name, file } of files) {
+      if (/["\r\n]/.test(name))
+        throw new Error(`Browsers cannot send the name ${name}: remove its quotes and line breaks`);
+      form.append(name, file);
+    }
+    const headers = { 'Idempotency-Key': key() };
+    return (await this.fetch(path, { method: 'POST', headers, body: form, signal, onprogress })).json();
+  }
+
   /** put replaces an object. version is the one that the user has seen; see ifVersion. */
   async put(path, body, version) {
     const headers = { 'Content-Type': 'application/json', ...ifVersion(version) };
     return (await this.fetch(path, { method: 'PUT', headers, body: JSON.stringify(body) })).json();
   }
 
-  /** download saves a response as a file. A plain link could not send the token. */
-  async download(name, path, query) {
-    save(name, await (await this.fetch(path, { query })).blob());
+  /** download saves a response as a file. A plain link could not send the token. onprogress receives the bytes so far. */
+  async download(name, path, query, onprogress) {
+    let loaded = 0;
+    const counter = new TransformStream({
+      transform(piece, stream) {
+        loaded += piece.length;
+        onprogress?.(loaded);
+        stream.enqueue(piece);
+      },
+    });
+    const body = (await this.fetch(path, { query })).body.pipeThrough(counter);
+    save(name, await new Response(body, { headers: { 'Content-Type': 'application/octet-stream' } }).blob());
   }
 
   async remove(path, version) {
     await this.fetch(path, { method: 'DELETE', headers: ifVersion(version) });
   }
+}
+
+// fetch cannot report the progress of an upload.
+function fetchWithProgress(url, init) {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    request.open(init.method, url);
+    for (const [name, value] of Object.entries(init.headers)) request.setRequestHeader(name, value);
+    request.upload.onprogress = ({ loaded, total }) => init.onprogress({ loaded, total });
+    request.onload = () => resolve(new Response(request.response, { status: request.status }));
+    request.onerror = () => reject(new TypeError('The upload has failed'));
+    request.onabort = () => reject(init.signal.reason);
+    init.signal.addEventListener('abort', () => request.abort());
+    request.send(init.body);
+  });
 }
 
 // crypto.randomUUID does not exist if the node is used over plain HTTP.

@@ -162,7 +162,7 @@
     <Skeleton rows={8} />
   {/if}
 </Page>
-<RunTask bind:this={run} />
+<RunTask bind:this={run} isCommand={m?.kind === 'command'} />
 
 <style>
   .warnings {

@@ -1,10 +1,9 @@
 <script>
-  import Download from '@lucide/svelte/icons/download';
   import { client } from '../base/client.svelte.js';
-  import { bytes, count } from '../base/format.js';
-  import { toasts } from '../base/toasts.svelte.js';
+  import Downloads from '../base/Downloads.svelte';
+  import { count } from '../base/format.js';
 
-  // The files that the nodes of a workflow run share.
+  // The files with which a workflow run was started, and those that its steps share.
   let { run } = $props();
 
   const SHOWN = 200;
@@ -14,45 +13,15 @@
     void finished; // load the list again when a step or the run ends
     return client.get(`${path}/files`);
   });
-  const download = (file) =>
-    client.download(file.path.split('/').pop(), `${path}/file`, { path: file.path }).catch((f) => toasts.fail(f));
+  const downloadOf = (file) => ({ name: file.path, size: file.size, path: `${path}/file`, query: { path: file.path } });
 </script>
 
 {#await list then { files }}
-  {#if files.length}
-    <section>
-      <h3>Files</h3>
-      <ul>
-        {#each files.slice(0, SHOWN) as file (file.path)}
-          <li>
-            <button class="plain icon small" aria-label="Download {file.path}" onclick={() => download(file)}>
-              <Download size={14} />
-            </button>
-            <span class="mono">{file.path}</span>
-            <span class="soft">{bytes(file.size)}</span>
-          </li>
-        {/each}
-      </ul>
-      {#if files.length > SHOWN}<p class="soft">
-          To list all {count(files.length)} files, use <code>windrow run files</code>.
-        </p>{/if}
-    </section>
-  {/if}
+  <Downloads title="Files" files={files.slice(0, SHOWN).map(downloadOf)}>
+    {#if files.length > SHOWN}
+      <p class="soft">To list all {count(files.length)} files, use <code>windrow run files</code>.</p>
+    {/if}
+  </Downloads>
 {:catch fault}
   <p class="fault" role="alert">{fault.message}</p>
 {/await}
-
-<style>
-  ul {
-    margin: var(--gap-2) 0 0;
-    padding: 0;
-  }
-  li {
-    display: flex;
-    align-items: center;
-    gap: var(--gap-2);
-  }
-  .mono {
-    overflow-wrap: anywhere;
-  }
-</style>

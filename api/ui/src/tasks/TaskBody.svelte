@@ -5,6 +5,7 @@
   import Log from '../base/Log.svelte';
   import Progress from '../base/Progress.svelte';
   import { route } from '../base/route.svelte.js';
+  import { quote } from '../base/shell.js';
   import Skeleton from '../base/Skeleton.svelte';
   import { codeless, ended, label, retried, shownState } from '../base/states.js';
   import { changes } from '../base/stream.svelte.js';
@@ -12,6 +13,7 @@
   import TraceLink from '../base/TraceLink.svelte';
   import Value from '../base/Value.svelte';
   import Attempts from './Attempts.svelte';
+  import TaskFiles from './TaskFiles.svelte';
   import Waiting from './Waiting.svelte';
   import { waitText } from './waits.js';
 
@@ -98,6 +100,7 @@
             task.usage &&
               `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`,
           ],
+          ['Exit code', task.exit_code?.toString()],
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],
@@ -165,8 +168,11 @@
     {#if task.state === 'success' && 'result' in task}<Value label="Result" value={task.result} name={task.task} />{/if}
     {#if 'input' in task}<Value label="Input" value={task.input} />{/if}
     {#if Object.keys(given).length}<Value label="Arguments" value={given} />{/if}
+    {#if task.argv?.length}<Value label="Command line" text={task.argv.map(quote).join(' ')} />{/if}
+    {#if task.env}<Value label="Environment" value={task.env} open={false} />{/if}
     {#if task.headers}<Value label="Headers" value={task.headers} open={false} />{/if}
   </div>
+  <TaskFiles {task} />
   {#if !built}<Log {id} live={!ended(task.state)} attempts={task.attempt} onprogress={progressed} />{/if}
   {#if task.attempts?.length > 1}<Attempts
       attempts={task.attempts}

@@ -2,9 +2,11 @@
   import { client } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
+  import FilePicker from '../base/FilePicker.svelte';
   import Form from '../base/Form.svelte';
   import { brief } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
+  import { quote } from '../base/shell.js';
   import Skeleton from '../base/Skeleton.svelte';
   import { toasts } from '../base/toasts.svelte.js';
 
@@ -19,9 +21,15 @@
   let command = $state('');
   let fault = $state('');
   let busy = $state(false);
+  let files = $state([]);
+  let progress = $state.raw();
+  let upload; // aborts the request
+
+  const fileFlags = $derived(files.map((chosen) => ` --file ${quote(`${chosen.name}=${chosen.file.name}`)}`).join(''));
 
   export async function ask(workflow, run) {
     [name, old, schema, logical, note, fault] = [workflow, run, undefined, '', '', ''];
+    files = [];
     describe();
     try {
       schema = (await client.exact(`workflows/${encodeURIComponent(workflow)}`)).definition.params ?? {};
@@ -52,6 +60,11 @@
       .join(' ');
   }
 
+  function close() {
+    upload?.abort();
+    name = '';
+  }
+
   async function start(event) {
     event.preventDefault();
     busy = true;
@@ -64,7 +77,13 @@
         logical_date: date?.toISOString(),
         rerun_of: old?.id,
       };
-      const { id } = await client.post(`workflows/${encodeURIComponent(name)}/runs`, body);
+      upload = new AbortController();
+      const { id } = await client.postWithFiles(`workflows/${encodeURIComponent(name)}/runs`, body, {
+        part: 'run',
+        files,
+        signal: upload.signal,
+        onprogress: (now) => (progress = now),
+      });
       toasts.show(`Started ${name}`);
       name = '';
       route.go('runs', id, { node: '', view: '' });
@@ -72,6 +91,7 @@
       fault = f.message;
     }
     busy = false;
+    progress = undefined;
   }
 </script>
 
@@ -79,12 +99,13 @@
   open={Boolean(name)}
   title={old ? `Run ${name} again` : `Run ${name}`}
   text={old ? 'This starts a new run with the newest version of the workflow.' : undefined}
-  onclose={() => (name = '')}
+  onclose={close}
 >
   <form class="dialog-form" onsubmit={start} oninput={describe} onchange={describe}>
     {#if schema?.properties}<Form bind:this={form} {schema} initial={old?.params} />{:else if schema}<p class="soft">
         This workflow has no parameters.
       </p>{:else if !fault}<Skeleton rows={3} />{/if}
+    <FilePicker bind:files {progress} />
     <details>
       <summary>Logical date and note</summary>
       <label class="captioned">
@@ -93,9 +114,9 @@
       <label class="captioned">Note<textarea rows="2" maxlength="4000" bind:value={note}></textarea></label>
     </details>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
-    <Command text={command} />
+    <Command text={command + fileFlags} />
     <div class="buttons">
-      <button type="button" onclick={() => (name = '')}>Cancel</button>
+      <button type="button" onclick={close}>Cancel</button>
       <button class="main" disabled={busy || !schema}>Run</button>
     </div>
   </form>
