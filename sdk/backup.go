@@ -52,8 +52,8 @@ func (s *BackupService) CheckRestore(ctx context.Context, check wire.RestoreChec
 
 // UploadBlob uploads a blob of a backup, or a part of its state. The cluster deletes it
 // after an hour unless a restore uses it.
-func (s *BackupService) UploadBlob(ctx context.Context, digest string, blob []byte) error {
-	_, err := s.client.do(ctx, &request{method: http.MethodPut, path: "/restore/blobs/" + escape(digest), body: bytesBody(wire.TypeBinary, blob), slow: true}, nil)
+func (s *BackupService) UploadBlob(ctx context.Context, digest string, content io.ReaderAt, size int64) error {
+	_, err := s.client.do(ctx, &request{method: http.MethodPut, path: "/restore/blobs/" + escape(digest), body: blobBody(content, size, nil), slow: true}, nil)
 	return err
 }
 

@@ -28,10 +28,7 @@ func (s *BlobService) Put(ctx context.Context, content io.ReaderAt, size int64, 
 		return "", fmt.Errorf("read the file: %w", err)
 	}
 	digest = "sha256:" + hex.EncodeToString(sum.Sum(nil))
-	open := func() (io.ReadCloser, error) {
-		return io.NopCloser(&progressReader{in: io.NewSectionReader(content, 0, size), report: progress}), nil
-	}
-	r := &request{method: http.MethodPut, path: "/blobs/" + digest, slow: true, body: &body{open: open, size: size, contentType: wire.TypeBinary}}
+	r := &request{method: http.MethodPut, path: "/blobs/" + digest, slow: true, body: blobBody(content, size, progress)}
 	if _, err := s.client.do(ctx, r, nil); err != nil {
 		return "", err
 	}
@@ -61,6 +58,13 @@ func (c *Client) download(ctx context.Context, path string, query url.Values, w 
 	defer a.stream.Close()
 	_, err = io.Copy(w, a.stream)
 	return err
+}
+
+func blobBody(content io.ReaderAt, size int64, progress func(sent int64)) *body {
+	open := func() (io.ReadCloser, error) {
+		return io.NopCloser(&progressReader{in: io.NewSectionReader(content, 0, size), report: progress}), nil
+	}
+	return &body{open: open, size: size, contentType: wire.TypeBinary}
 }
 
 type progressReader struct {

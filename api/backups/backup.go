@@ -67,7 +67,8 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	if err != nil || !submit.IsDigest(digest) {
 		return submit.Refuse(wire.CodeBadRequest, `invalid digest %q: use "sha256:" and 64 lower-case hexadecimal digits`, endpoint.Clip(req.Param("digest")))
 	}
-	in, err := req.Upload(max(h.maxModule, h.submitter.Limits().Value, wire.RestorePart), wire.TypeBinary)
+	limits := h.submitter.Limits()
+	in, err := endpoint.UploadBlob(req, digest, max(h.maxModule, limits.Value, limits.Files, wire.RestorePart), wire.TypeBinary)
 	if err != nil {
 		return err
 	}

@@ -182,6 +182,20 @@ func (d *endDetector) Write(p []byte) (int, error) {
 
 func (d *endDetector) found() bool { return bytes.HasSuffix(bytes.TrimSpace(d.tail), d.marker) }
 
+// emptyDigest is the digest of no bytes.
+const emptyDigest = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+// UploadBlob works like Request.Upload for a blob with a known digest. Unlike a module, it can be empty.
+func UploadBlob(req *Request, digest string, limit int64, types ...string) (io.Reader, error) {
+	switch length := int64(req.HTTP.Request().Header.ContentLength()); {
+	case digest == emptyDigest && length == 0:
+		return UploadAgain(req, http.NoBody)
+	case length > limit:
+		return nil, submit.Refuse(wire.CodeTooLarge, "the blob is larger than %d bytes: to accept it, raise --max-files", limit)
+	}
+	return req.Upload(limit, types...)
+}
+
 // SendFile responds with a download, and closes the content afterwards. size is -1 if it is unknown. A task has chosen the
 // bytes, so browsers must never render them as a page of this origin.
 func SendFile(req *Request, name string, content io.ReadCloser, size int64) error {

@@ -32,7 +32,7 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	if err := h.submitter.UploadQuota.Admit(req.Namespace, func() string { return digest }); err != nil {
 		return err
 	}
-	in, err := h.blobBody(req, digest)
+	in, err := endpoint.UploadBlob(req, digest, h.submitter.Limits().Files, wire.TypeBinary, wire.TypeJSON, wire.TypeWasm)
 	if err != nil {
 		return err
 	}
@@ -45,21 +45,6 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	}
 	h.submitter.UploadQuota.Add(req.Namespace, got, size)
 	return req.Send(http.StatusCreated, &wire.Blob{Digest: got, Size: size})
-}
-
-// emptyDigest is the digest of no bytes.
-const emptyDigest = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-
-// blobBody returns the bytes of an upload. Unlike a module, a file can be empty.
-func (h *Handlers) blobBody(req *endpoint.Request, digest string) (io.Reader, error) {
-	limit, length := h.submitter.Limits().Files, int64(req.HTTP.Request().Header.ContentLength())
-	switch {
-	case digest == emptyDigest && length == 0:
-		return endpoint.UploadAgain(req, http.NoBody)
-	case length > limit:
-		return nil, submit.Refuse(wire.CodeTooLarge, "the blob is larger than %d bytes: send a smaller one, or raise --max-files", limit)
-	}
-	return req.Upload(limit, wire.TypeBinary, wire.TypeJSON, wire.TypeWasm)
 }
 
 // getBlob returns a large value to namespaces that refer to it. Without this

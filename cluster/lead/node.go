@@ -19,6 +19,7 @@ import (
 // Nodes reads the data for decisions about workflow nodes.
 type Nodes interface {
 	Maps
+	NodeTasks
 	// Graph returns the graph of a run.
 	Graph(run queue.ID) (state.RunGraph, error)
 	// Node returns a node of a graph with its call, which must not be changed.
@@ -30,14 +31,6 @@ type Nodes interface {
 	// DecisionState returns what an earlier decision stored for a node's task, and the
 	// runs that the task waited for.
 	DecisionState(task queue.ID) (note []byte, runs []queue.ID, err error)
-	// TaskState returns a task without its payload.
-	TaskState(namespace string, id queue.ID) (queue.View, bool, error)
-	// Outcome returns a task with its result and its artifacts.
-	Outcome(namespace string, id queue.ID) (queue.Detail, bool, error)
-	// Stdout opens the stdout of a task that has kept it.
-	Stdout(ctx context.Context, task *queue.Detail) (io.ReadCloser, error)
-	// KnownArguments returns the payload of a task as far as it is cheap to read.
-	KnownArguments(id queue.ID) queue.Payload
 	// Attempt returns the result of a node's attempt that the decision is about.
 	Attempt(v *queue.View) (workflow.Result, error)
 	// Text reads a blob of at most this many bytes. For a larger one it only returns the
@@ -47,6 +40,18 @@ type Nodes interface {
 	RunFor(namespace, workflow string, logical int64) (workflow.View, bool, error)
 	// AssetEvents returns the newest events of an asset, the last one first.
 	AssetEvents(name workflow.AssetName, limit int) ([]workflow.AssetEvent, error)
+}
+
+// NodeTasks reads the tasks of nodes and items.
+type NodeTasks interface {
+	// TaskState returns a task without its payload.
+	TaskState(namespace string, id queue.ID) (queue.View, bool, error)
+	// Outcome returns a task with its result and its artifacts.
+	Outcome(namespace string, id queue.ID) (queue.Detail, bool, error)
+	// Stdout opens the stdout of a task that has kept it.
+	Stdout(ctx context.Context, task *queue.Detail) (io.ReadCloser, error)
+	// KnownArguments returns the payload of a task as far as it is cheap to read.
+	KnownArguments(id queue.ID) queue.Payload
 }
 
 // Maps reads the tasks of map nodes.

@@ -230,7 +230,7 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 func TestRestore_takesAStateAboveTheLimitOfValues(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "windrow.backup")
-	c := inprocess.NewCluster(t, 2, "--role", "server", "--max-value", "1MiB", "--max-module", "1MiB")
+	c := inprocess.NewCluster(t, 2, "--role", "server", "--max-value", "1MiB", "--max-files", "1MiB", "--max-module", "1MiB")
 	for i := range 40 {
 		random := make([]byte, 45_000) // which cannot be compressed
 		_, _ = rand.Read(random)

@@ -270,7 +270,8 @@ func (c *contract) request(op operation, round int) *request {
 		return r
 	}
 	types := slices.DeleteFunc(slices.Sorted(maps.Keys(content)), func(s string) bool {
-		return strings.Contains(s, "msgpack") || s == wire.TypeForm // this test only creates JSON
+		isSource := s == wire.TypePython || s == wire.TypeJavaScript            // its runtime would take seconds to compile
+		return strings.Contains(s, "msgpack") || s == wire.TypeForm || isSource // this test only creates JSON
 	})
 	r.contentType = types[round%len(types)]
 	media := content[r.contentType].(map[string]any)

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"mime/multipart"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -336,6 +337,25 @@ tasks:
 		if err := r.client.Runs.DownloadFile(r.Context(), run.ID, path, &got); err != nil || got.String() != want {
 			r.Errorf("%s has %q, %v; want %q", path, got.String(), err, want)
 		}
+	}
+}
+
+func TestCallFiles_areRestoredFromABackup(t *testing.T) {
+	checkout.OnlyFull(t)
+	t.Parallel()
+	limits := []string{"--max-value", "1MiB", "--max-module", "1MiB"}
+	r := newFileRig(t, inprocess.Start(t, limits...), "default")
+	large := strings.Repeat("x", max(wire.RestorePart, 16<<20)+1)
+	task := r.run(`"argv":["large","out"],"outputs":["out","empty"],"memory":"256MiB"`, "large", large, "out", "!", "empty", "")
+	file := filepath.Join(t.TempDir(), "windrow.backup")
+	mustCLI(t, []*testnode.Node{r.node}, "cluster", "backup", file)
+
+	r.node = inprocess.Start(t, limits...)
+	mustCLI(t, []*testnode.Node{r.node}, "cluster", "restore", file)
+	r.wantDownload(task.ID, "/files/out", "!"+large)
+	r.wantDownload(task.ID, "/files/empty", "")
+	if err := r.node.HasBlob(task.InputFiles["large"]); err != nil {
+		t.Error(err)
 	}
 }
 

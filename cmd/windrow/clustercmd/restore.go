@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -110,6 +111,8 @@ const (
 	checkedBlobs = 10_000
 	// uploadsAtOnce is the number of concurrent uploads, which the server limits, too.
 	uploadsAtOnce = 3
+	// maxBuffered is the size in bytes from which a blob passes through a temporary file instead of memory.
+	maxBuffered = 16 << 20
 	// restoreRounds limits how often the blobs are checked. After the first round, only
 	// those are missing that the server has deleted in the meantime.
 	restoreRounds = 5
@@ -204,13 +207,10 @@ func (r *restoration) upload(ctx context.Context, missing []string) error {
 			have += n
 			return err
 		}
-		data, err := io.ReadAll(b)
-		if err != nil {
-			return err
-		}
-		have += int64(len(data))
+		size, err := u.send(e.Digest, b)
+		have += size
 		show(have, r.size)
-		return u.start(e.Digest, data)
+		return err
 	})
 	if failed := u.wait(); err == nil {
 		err = failed
@@ -234,7 +234,7 @@ func (r *restoration) uploadState(ctx context.Context, in io.Reader, uploaded fu
 		digest := "sha256:" + hex.EncodeToString(sum[:])
 		lacks, err := r.missing(ctx, []string{digest})
 		if err == nil && len(lacks) > 0 {
-			err = r.client.Backups.UploadBlob(ctx, digest, part[:n])
+			err = r.client.Backups.UploadBlob(ctx, digest, bytes.NewReader(part[:n]), int64(n))
 		}
 		if err != nil {
 			return err
@@ -258,13 +258,34 @@ func newUploads(ctx context.Context, client *windrow.Client) *uploads {
 	return &uploads{ctx: ctx, client: client, slots: make(chan struct{}, uploadsAtOnce)}
 }
 
+// send uploads a blob and returns its size. A large one is complete when send returns.
+func (u *uploads) send(digest string, content io.Reader) (size int64, err error) {
+	head, err := io.ReadAll(io.LimitReader(content, maxBuffered))
+	if err != nil {
+		return 0, err
+	}
+	if len(head) < maxBuffered {
+		return int64(len(head)), u.start(digest, head)
+	}
+	file, err := os.CreateTemp("", "windrow-blob-") // a retry must read it again
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
+	size, err = io.Copy(file, io.MultiReader(bytes.NewReader(head), content))
+	if err != nil {
+		return 0, err
+	}
+	return size, u.client.Backups.UploadBlob(u.ctx, digest, file, size)
+}
+
 // start waits for a slot and sends a blob in the background. It returns the error of an
 // earlier one.
 func (u *uploads) start(digest string, data []byte) error {
 	u.slots <- struct{}{}
 	u.work.Go(func() {
 		defer func() { <-u.slots }()
-		if err := u.client.Backups.UploadBlob(u.ctx, digest, data); err != nil {
+		if err := u.client.Backups.UploadBlob(u.ctx, digest, bytes.NewReader(data), int64(len(data))); err != nil {
 			u.mu.Lock()
 			defer u.mu.Unlock()
 			if u.err == nil {

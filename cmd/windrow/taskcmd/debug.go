@@ -90,6 +90,9 @@ func (g *Group) newDebugJob(ctx context.Context, c *windrow.Client, id, path str
 	if len(t.Redact) > 0 {
 		g.app.Note(`these arguments are redacted, so the task receives "***" for them: ` + strings.Join(t.Redact, ", "))
 	}
+	if len(t.InputFiles) > 0 {
+		g.app.Note("the files of the call are not copied to this machine: put them into /tmp, or use windrow task replay")
+	}
 	job.Arguments.Args, job.Arguments.Kwargs, job.Arguments.Input = t.Args, t.Kwargs, t.Input
 	job.Settings.ID, job.Settings.Attempt, job.Settings.Variables = t.ID, max(t.Attempt, 1), map[string]json.RawMessage{}
 	for v, err := range c.Variables.List(ctx) {

@@ -3,7 +3,7 @@ import { durationOptions, mapOptions } from "./declared.js";
 import { duration } from "./duration.js";
 
 // The values of these fields belong to the user.
-const data = new Set([...mapOptions, "args", "kwargs", "input", "params", "form", "default", "items", "over"]);
+const data = new Set([...mapOptions, "args", "kwargs", "input", "env", "params", "form", "default", "items", "over"]);
 // The keys of these objects are names.
 const named = new Set(["groups", "tasks"]);
 const durations = new Set([...durationOptions, "run_ttl", "every", "deadline", "before", "for", "after"]);

@@ -106,6 +106,8 @@ class Run:
         for option in self.definition.keys() & {"fail_fast", "share_files"}:
             if self.definition[option]:
                 raise unsupported(option)
+        if any("files" in step for step in self.definition["tasks"].values()):
+            raise unsupported("files")
         with _records.unknown_fields_refused(True):
             _signature.of(workflow.function, workflow.name, "workflow").bind({"kwargs": params})
         schema, params = self.definition.get("params", {}), _json.decoded(params)
