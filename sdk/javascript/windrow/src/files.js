@@ -54,7 +54,7 @@ class Changes {
   }
 
   #fill() {
-    if (!this.#unread.length) this.#unread = askBytes(this.#host, SHARED, String(this.#pieces++));
+    if (!this.#unread.length) this.#unread = new Uint8Array(askBytes(this.#host, SHARED, String(this.#pieces++)));
     return this.#unread.length > 0;
   }
 
