@@ -23,6 +23,8 @@ type Stream interface {
 	// Recv returns the next frame, which the caller may keep. It returns io.EOF
 	// once the peer has closed the stream.
 	Recv() ([]byte, error)
+	// RecvInto works like Recv, but reuses buf if the frame fits.
+	RecvInto(buf []byte) ([]byte, error)
 	// SetReadDeadline and SetWriteDeadline limit the time for Recv and Send. A
 	// zero time removes the limit.
 	SetReadDeadline(t time.Time) error
@@ -70,6 +72,9 @@ func (s *framed) Send(frame []byte) error {
 // Recv implements Stream.
 func (s *framed) Recv() ([]byte, error) { return readFrame(s.r) }
 
+// RecvInto implements Stream.
+func (s *framed) RecvInto(buf []byte) ([]byte, error) { return readFrameInto(s.r, buf) }
+
 // SetReadDeadline implements Stream.
 func (s *framed) SetReadDeadline(t time.Time) error { return s.conn.SetReadDeadline(t) }
 
@@ -106,7 +111,9 @@ func appendFrame(dst, payload []byte) []byte {
 
 // readFrame reads one frame. It returns io.EOF if the stream ended between
 // frames.
-func readFrame(r *bufio.Reader) ([]byte, error) {
+func readFrame(r *bufio.Reader) ([]byte, error) { return readFrameInto(r, nil) }
+
+func readFrameInto(r *bufio.Reader, buf []byte) (payload []byte, err error) {
 	var head [frameHeader]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
@@ -115,7 +122,12 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 	if n > MaxFrame {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrFrame, n, MaxFrame)
 	}
-	payload, err := readExactly(r, int(n))
+	if buf != nil && int(n) <= cap(buf) {
+		payload = buf[:n]
+		_, err = io.ReadFull(r, payload)
+	} else {
+		payload, err = readExactly(r, int(n))
+	}
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}

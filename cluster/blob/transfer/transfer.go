@@ -16,8 +16,9 @@ import (
 // Kind names the streams between nodes that carry blobs.
 const Kind = "blob"
 
-// chunk is the largest part of a blob in one frame, in bytes.
-const chunk = 256 << 10
+// chunk is the largest part of a blob in one frame, in bytes. Streams reuse their buffers for frames of this size, so a
+// large file leaves no garbage.
+const chunk = 60 << 10
 
 // Peers implements blob.Peers for the other servers of a cluster.
 type Peers struct {
@@ -78,7 +79,7 @@ func (p *Peers) Push(ctx context.Context, addr, digest string, size int64, r io.
 	if ctx.Err() != nil { // a new deadline would replace that of closeWithContext
 		return ctx.Err()
 	}
-	answer, err := recvWithin(s, syncWithin)
+	answer, err := recvWithin(s, syncWithin, nil)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func (p *Peers) Fetch(ctx context.Context, addr, digest string) (io.ReadCloser, 
 		return nil, err
 	}
 	free := closeWithContext(ctx, s)
-	answer, err := recvWithin(s, pieceWithin)
+	answer, err := recvWithin(s, pieceWithin, nil)
 	if err == nil && len(answer) > 0 {
 		err = fmt.Errorf("%w: %s: %s", blob.ErrNotFound, addr, answer)
 	}
@@ -209,11 +210,11 @@ const (
 	syncWithin  = 20 * time.Second
 )
 
-func recvWithin(s peer.Stream, limit time.Duration) ([]byte, error) {
+func recvWithin(s peer.Stream, limit time.Duration, buf []byte) ([]byte, error) {
 	if err := s.SetReadDeadline(time.Now().Add(limit)); err != nil {
 		return nil, err
 	}
-	return s.Recv()
+	return s.RecvInto(buf)
 }
 
 func sendSoon(s peer.Stream, frame []byte) error {
@@ -225,10 +226,11 @@ func sendSoon(s peer.Stream, frame []byte) error {
 
 // reader reads what sendAll has sent.
 type reader struct {
-	s    peer.Stream
-	free func() bool // of closeWithContext; may be nil
-	rest []byte
-	done bool
+	s     peer.Stream
+	free  func() bool // of closeWithContext; may be nil
+	frame []byte      // the last one
+	rest  []byte      // its unread part
+	done  bool
 }
 
 // Read implements io.Reader.
@@ -237,14 +239,14 @@ func (r *reader) Read(p []byte) (int, error) {
 		if r.done {
 			return 0, io.EOF
 		}
-		frame, err := recvWithin(r.s, pieceWithin)
+		frame, err := recvWithin(r.s, pieceWithin, r.frame)
 		if err != nil {
 			return 0, fmt.Errorf("read the blob stream: %w", err)
 		}
 		if len(frame) == 0 {
 			r.done = true
 		}
-		r.rest = frame
+		r.frame, r.rest = frame, frame
 	}
 	n := copy(p, r.rest)
 	r.rest = r.rest[n:]
