@@ -6,7 +6,8 @@
 </script>
 
 <div class="command">
-  <code>{text}</code>
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+  <code tabindex="0">{text}</code>
   <Copy {text} label="Copy command" />
 </div>
 

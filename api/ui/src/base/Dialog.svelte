@@ -10,10 +10,10 @@
   <Dialog.Portal>
     <Dialog.Overlay class="veil" />
     <Dialog.Content class="dialog {wide ? 'wide' : ''}">
-      <header>
+      <div class="head">
         <Dialog.Title level={2}>{title}</Dialog.Title>
         <Dialog.Close class="plain small icon" aria-label="Close"><Close /></Dialog.Close>
-      </header>
+      </div>
       {#if text}<Dialog.Description class="soft">{text}</Dialog.Description>{/if}
       {@render children?.()}
     </Dialog.Content>
@@ -56,7 +56,7 @@
     letter-spacing: -0.01em;
     overflow-wrap: anywhere;
   }
-  header {
+  .head {
     display: flex;
     align-items: start;
     gap: var(--gap-3);
