@@ -359,6 +359,19 @@ func TestCallFiles_areRestoredFromABackup(t *testing.T) {
 	}
 }
 
+func TestCallFiles_canBeNamedOnAnyServer(t *testing.T) {
+	checkout.OnlyFull(t)
+	t.Parallel()
+	cluster := testnode.NewCluster(t, 3)
+	r := newFileRig(t, cluster.Leader(), "default")
+	digest := r.put("content")
+	r.node = cluster.Follower()
+	testnode.Poll(t, "the copy", func() error { return r.node.HasBlob(digest) })
+	r.node.Kill() // it forgets who has uploaded the blob
+	r.node.Start()
+	r.wantDownload(r.run(`"argv":["a","-"],"files":{"a":"`+digest+`"}`).ID, "/stdout", "content")
+}
+
 const appendsInGo = `package main
 
 import (

@@ -47,5 +47,6 @@
   [type='file'] {
     height: auto;
     padding: var(--gap-2);
+    color: transparent; /* hides "No file chosen": the list below shows them */
   }
 </style>
