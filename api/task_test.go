@@ -58,7 +58,7 @@ func TestCallOptions(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	second := proposed[1].(*command.Submit)
-	want := queue.Spec{Namespace: b.ns, Module: "etl", Version: 1, Task: "load", Queue: "q", AckEarly: true, IgnoreResult: true,
+	want := queue.Spec{Namespace: b.ns, Module: "etl", Version: 1, VersionNamed: true, Task: "load", Queue: "q", AckEarly: true, IgnoreResult: true,
 		MaxDeliveries: 7, Timeout: 3600e9, SoftTimeout: 60e9, CPUTimeout: 10e9, ResultTTL: 7200e9, Pool: "p", PoolSlots: 2, Rate: queue.Rate{N: 10, Per: 60e9},
 		Memory: 128 << 20, Output: queue.OutputText, Retry: queue.Retry{Given: true, Max: 3, Backoff: 2e9, FactorMil: 1500, MaxBackoff: 60e9,
 			Jitter: queue.JitterEqual, On: []string{"trap"}, NotOn: []string{"x"}}}

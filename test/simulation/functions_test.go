@@ -58,8 +58,8 @@ func (all *attempts) step(a *host.Attempt, o orders) queue.Outcome {
 	case answer.Cancelled:
 		f.Cancelled = true
 		return f.wait('c', all.count)
-	case a.Number == 3 && f.Orders.Fails > 0:
-		return queue.Outcome{Error: &queue.Error{Type: "ValueError"}, Record: &queue.OpaqueRecord{Data: []byte("only for a replay")}}
+	case a.Number == 3 && f.Orders.Fails > 0: // an exception would end the call
+		return queue.Outcome{Error: &queue.Error{Type: queue.ErrOutage}, Record: &queue.OpaqueRecord{Data: []byte("only for a replay")}}
 	case f.Step == 0:
 	case f.Orders.Waits[f.Step-1] == 'c':
 		f.Received += fmt.Sprint(" ", answer.Runs[0].Result.Sum)
