@@ -121,7 +121,8 @@ func (w *goldenWriter) function() {
 	id = a.Effects.Assigned[0].ID
 	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap}})
 	retry := command.Call{ID: w.id(), RetryOf: id, Resume: true}
-	id, a = retry.ID, w.do(&command.Submit{Namespace: storySpace, Calls: command.Calls{Specs: []queue.Spec{*a.Effects.Assigned[0].Spec}, List: []command.Call{retry}}})
+	calls := command.Calls{Specs: []queue.Spec{*a.Effects.Assigned[0].Spec}, List: []command.Call{retry}}
+	id, a = retry.ID, w.do(&command.Submit{Namespace: storySpace, Calls: calls})
 	end(queue.Outcome{OK: true})
 	stage := w.id()
 	w.do(&command.Stage{Namespace: storySpace, Stage: stage}, &command.SubmitStaged{Namespace: storySpace, Stage: stage, Parts: 1, Holder: id})

@@ -18,6 +18,7 @@ func (e exitEvent) apply(l *loop) {
 	errType, reason := c.dying, c.reason
 	if errType == "" {
 		errType, reason = e.why()
+		c.dying = errType // so that a late reply to a host call does not touch the unmapped status page
 		l.h.log.Warn("a sandbox stopped unexpectedly", "module", m.Digest, "pid", c.Pid, "ready", c.ready, "reason", reason)
 	}
 	begun, at := c.page.Begun()

@@ -385,3 +385,22 @@ func BenchmarkStream(b *testing.B) {
 		}
 	})
 }
+
+func TestStream_isClosedIfItsSandboxHasCrashed(t *testing.T) {
+	h := newHost(t)
+	a, asked := script(guest(t, "stream", KindReactor), echo, openCache), make(chan StreamRequest, 1)
+	a.OnStream = func(r StreamRequest) {
+		if own, ok := r.(*streamRequest); ok {
+			_ = own.c.Kill() // without the loop's knowledge
+		}
+		asked <- r
+	}
+	if o := run(t, h, a); o.OK || !o.Error.IsLoss() {
+		t.Fatalf("%+v", o.Error)
+	}
+	late := (<-asked).Accept(0)
+	defer late.Close()
+	if _, err := io.ReadAll(late); err != nil {
+		t.Error(err)
+	}
+}
