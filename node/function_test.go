@@ -104,7 +104,7 @@ func TestFunction_survivesARotationOfTheSecretsKey(t *testing.T) {
 	if message := endFunction(t, c, "order"); strings.Contains(message, "hunter2") {
 		t.Errorf("the secret is not masked after the wait: %s", message)
 	}
-	wantRecord("default", false, "")
+	wantRecord("default", false, largeRecord) // so that it can be resumed
 	wantRecord("default", true, "failed")
 	for name, want := range map[string]string{"go": "already finished", "a b": "invalid signal name"} {
 		if _, err := c.Tasks.Signal(ctx, "order", name, 1); err == nil || !strings.Contains(err.Error(), want) {
