@@ -1,6 +1,7 @@
 package workerstream
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -37,11 +38,7 @@ func Serve(ctx context.Context, s Stream, leader workerproto.Connector) error {
 		return fmt.Errorf("respond to worker %s: %w", h.Worker, err)
 	}
 	v := &server{stream: s, conn: c, cancel: cancel, turns: make(chan struct{}, reportsAtOnce)}
-	v.work.Go(func() {
-		if err := v.push(ctx); !v.leaving.Load() {
-			v.stop(err)
-		}
-	})
+	v.work.Go(func() { v.stopUnlessLeaving(v.push(ctx)) })
 	v.stop(v.receive(ctx))
 	v.work.Wait()
 	return fmt.Errorf("worker %s: %w", h.Worker, v.why)
@@ -84,6 +81,14 @@ func (v *server) stop(err error) {
 		v.conn.Close()
 		_ = v.stream.Close()
 	})
+}
+
+// stopUnlessLeaving is stop for the errors that the end of a session causes in all other requests. Without
+// its answer, a leaving worker would open a new session, only to end that one, too.
+func (v *server) stopUnlessLeaving(err error) {
+	if !v.leaving.Load() {
+		v.stop(err)
+	}
 }
 
 func (v *server) push(ctx context.Context) error {
@@ -129,22 +134,24 @@ func (v *server) take(ctx context.Context, frame []byte) error {
 		if err != nil {
 			return err
 		}
-		return v.later(ctx, n, func() (workerproto.ReportReply, error) { return v.conn.Report(ctx, &r) })
+		return v.report(ctx, n, &r)
 	case kindEnd:
 		n, begun, err := decodeNumbered[[]queue.Fence](kindEnd, frame)
 		if err != nil {
 			return err
 		}
 		v.leaving.Store(true)
-		return v.later(ctx, n, func() (workerproto.ReportReply, error) { return workerproto.ReportReply{}, v.conn.End(ctx, begun) })
+		if err := v.conn.End(ctx, begun); err != nil {
+			return err
+		}
+		return cmp.Or(v.stream.Send(encodeNumbered(kindAnswer, n, workerproto.ReportReply{})), workerproto.ErrEnded)
 	default:
 		return fmt.Errorf("%w: kind %d", ErrProtocol, frame[0])
 	}
 }
 
-// later handles a request that needs a commit in another goroutine, and sends
-// the answer.
-func (v *server) later(ctx context.Context, n uint64, do func() (workerproto.ReportReply, error)) error {
+// report commits a report in another goroutine, and sends the answer.
+func (v *server) report(ctx context.Context, n uint64, r *workerproto.Report) error {
 	select {
 	case v.turns <- struct{}{}:
 	case <-ctx.Done():
@@ -152,15 +159,12 @@ func (v *server) later(ctx context.Context, n uint64, do func() (workerproto.Rep
 	}
 	v.work.Go(func() {
 		defer func() { <-v.turns }()
-		a, err := do()
+		a, err := v.conn.Report(ctx, r)
 		if err == nil {
 			err = v.stream.Send(encodeNumbered(kindAnswer, n, a))
 		}
-		switch {
-		case err != nil:
-			v.stop(err)
-		case v.leaving.Load():
-			v.stop(workerproto.ErrEnded)
+		if err != nil {
+			v.stopUnlessLeaving(err)
 		}
 	})
 	return nil
