@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -91,7 +92,8 @@ func (n *Node) Stats() Stats {
 	return s
 }
 
-// Complete returns an error until this server votes and has everything that was acknowledged when
+// Complete returns an error until the reachable voters know of this server's vote, and it has
+// everything that was acknowledged when
 // it started. Kubernetes restarts or evicts the next server once this one is ready. Without this
 // check, it could remove the last copy of the data while new servers still receive it.
 func (n *Node) Complete() error {
@@ -114,8 +116,14 @@ func (n *Node) watchComplete() {
 	}
 }
 
-// hasFinalSuffrage reports whether this server votes, or is not needed as a voter.
+// hasFinalSuffrage reports whether this server could be elected, or is not needed as a voter. See setStates.
 func (n *Node) hasFinalSuffrage() bool {
 	s, ok := n.find(n.ID())
-	return ok && s.ID == n.id && (s.Suffrage == raft.Voter || !n.mayVote(n.ID()))
+	if !ok || s.ID != n.id {
+		return false
+	}
+	if s.Suffrage != raft.Voter {
+		return !n.mayVote(n.ID())
+	}
+	return slices.ContainsFunc(n.Members(n.ctx), func(m Member) bool { return m.ID == n.ID() && m.Voter })
 }

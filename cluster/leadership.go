@@ -18,6 +18,8 @@ type Leadership struct {
 	// ID and Addr are the leader's id and Raft address. They are empty if no
 	// leader is known.
 	ID, Addr string
+	// LostAt is the time when the last known leader was lost. It is zero while there is one, and before the first.
+	LostAt time.Time
 }
 
 // leadershipFunc is [Node.Leadership], for the parts of a node that follow it.
@@ -34,8 +36,13 @@ func (n *Node) Leadership() (Leadership, <-chan struct{}) {
 func (n *Node) publish(l Leadership) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ctx.Err() != nil {
+	switch {
+	case n.ctx.Err() != nil:
 		l = Leadership{}
+	case l.ID == "" && n.leadership.ID != "":
+		l.LostAt = time.Now()
+	case l.ID == "":
+		l.LostAt = n.leadership.LostAt
 	}
 	if l == n.leadership {
 		return

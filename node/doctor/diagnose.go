@@ -99,21 +99,29 @@ func diagnoseCluster(status *wire.Cluster, workers int) (list []wire.Finding) {
 	} else if workers == 0 {
 		add(wire.SeverityError, "", "Start a node with --role worker or --role all.", "No worker is connected, so no task runs.")
 	}
+	// Changes of the membership need a leader, and so does a server with an empty data directory.
+	ifLeader := func(advice, otherwise string) string {
+		if status.Leader == "" {
+			return otherwise
+		}
+		return advice
+	}
 	voters := 0
 	for _, m := range status.Nodes {
 		if m.Voter {
 			voters++
 		}
 		if m.State == string(cluster.MemberUnreachable) {
-			add(wire.SeverityError, m.ID, "Start the server, or check the network. If it is lost for good, run windrow cluster remove "+m.ID+".",
+			add(wire.SeverityError, m.ID, "Start the server, or check the network."+ifLeader(" If it is lost for good, run windrow cluster remove "+m.ID+".", ""),
 				"The server does not answer at %s.", m.RaftAddr)
 		}
 		if m.Problem != "" {
-			add(wire.SeverityError, m.ID, "If this does not end within a minute, empty the data directory of the server and start it again.",
-				"The state of the server is wrong: %s.", m.Problem)
+			fix := ifLeader("If this does not end within a minute, empty the data directory of the server and start it again.",
+				"Keep its data directory until the cluster has a leader again.")
+			add(wire.SeverityError, m.ID, fix, "The state of the server is wrong: %s.", m.Problem)
 		}
 	}
-	if voters == 2 {
+	if voters == 2 && status.Leader != "" {
 		add(wire.SeverityWarning, "", "Add a third server.", "The cluster has two servers, so it stops if one of them fails.")
 	}
 	if k := len(status.IsolatedEntries); k > 0 {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -49,9 +50,21 @@ func TestDiagnoseCluster_namesWhatStopsWork(t *testing.T) {
 	}
 	sick := wire.Cluster{Nodes: []wire.Node{{ID: "n1", Voter: true, Problem: "differs"}, {ID: "n2", Voter: true, State: "unreachable"}}}
 	got := texts(diagnoseCluster(&sick, 1))
-	for _, want := range []string{"no leader", "error n1: The state of the server is wrong: differs.", "error n2: The server does not answer", "two servers"} {
+	for _, want := range []string{"no leader", "error n1: The state of the server is wrong: differs.", "error n2: The server does not answer"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
+		}
+	}
+}
+
+func TestDiagnoseCluster_givesNoAdviceThatNeedsAMissingLeader(t *testing.T) {
+	for _, leader := range []string{"", "n1"} {
+		status := wire.Cluster{Leader: leader, Nodes: []wire.Node{{ID: "n1", Voter: true, Problem: "differs"}, {ID: "n2", Voter: true, State: "unreachable"}}}
+		findings := fmt.Sprint(diagnoseCluster(&status, 1))
+		for _, advice := range []string{"cluster remove", "empty the data directory", "Add a third server"} {
+			if strings.Contains(findings, advice) != (leader != "") {
+				t.Errorf("%q with the leader %q: %s", advice, leader, findings)
+			}
 		}
 	}
 }

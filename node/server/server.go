@@ -93,10 +93,14 @@ func (s *Server) CatchUp(ctx context.Context) error {
 	return err
 }
 
+// electionWithin is the time for which a server stays ready without a leader. An election takes about a second.
+// If it made the servers unready, the loss of one would take all of them out of a load balancer.
+const electionWithin = 10 * time.Second
+
 // Ready implements api.Probes. A node is ready if it knows a leader, can write to its disk, and
 // had all data once since it started.
 func (s *Server) Ready() error {
-	if l, _ := s.cluster.Leadership(); l.ID == "" && !l.Self {
+	if l, _ := s.cluster.Leadership(); l.ID == "" && time.Since(l.LostAt) > electionWithin {
 		return errors.New("no known leader")
 	}
 	if err := errors.Join(s.cluster.Health(), s.cluster.Intact(), s.complete()); err != nil {
