@@ -127,7 +127,8 @@ type Node struct {
 	backups   *backups.Service
 	guard     *guard.Guard // nil without authentication
 
-	broken  chan error // errors that stop the node
+	broken  chan error                    // errors that stop the node
+	drains  []func(context.Context) error // see drain
 	closers []closer
 	stop    context.CancelFunc
 	tasks   sync.WaitGroup
@@ -214,14 +215,28 @@ func (n *Node) onCloseWithin(what string, f func(context.Context) error) {
 	n.closers = append(n.closers, closer{what, f})
 }
 
-// Close closes the parts in reverse order. It abandons a part that hangs, for example
+// drain lets the attempts finish that run on this node or use its connections. All other parts still work meanwhile.
+func (n *Node) drain() error {
+	ctx, cancel := context.WithTimeout(context.Background(), drainWithin)
+	defer cancel()
+	faults := make([]error, len(n.drains))
+	var all sync.WaitGroup
+	for i, drain := range n.drains {
+		all.Go(func() { faults[i] = drain(ctx) })
+	}
+	all.Wait()
+	n.drains = nil
+	return errors.Join(faults...)
+}
+
+// Close drains the node, and closes the parts in reverse order. It abandons a part that hangs, for example
 // because its disk has failed. No data is lost: the log has everything.
 func (n *Node) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
 	defer cancel()
 	last, stop := context.WithTimeout(context.Background(), closeWithin+closeGrace)
 	defer stop()
-	var faults []error
+	faults := []error{within(last, n.drain)}
 	for i := len(n.closers) - 1; i >= 0; i-- {
 		c := n.closers[i]
 		err := within(last, func() error { return c.close(ctx) })

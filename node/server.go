@@ -121,6 +121,7 @@ func (n *Node) openServices(ctx context.Context) (err error) {
 	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer,
 		hostcalls.Peers{CanReference: n.scopes.CanReference, Others: n.otherServers, RotateSecretsKey: n.keys.RotateSecretsKey})
 	n.hostCalls = n.calls
+	n.drains = append(n.drains, n.calls.Drain)
 	cfg := backups.Config{Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Release: n.cfg.Release, Cluster: n.folder.Cluster}
 	if n.backups, err = backups.New(cfg, n.server, n.keys); err != nil {
 		return err

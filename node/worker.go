@@ -57,11 +57,12 @@ func (n *Node) openWorker(ctx context.Context) error {
 			n.fail(err)
 		}
 	})
-	n.onCloseWithin("worker", func(ctx context.Context) error {
+	n.drains = append(n.drains, func(ctx context.Context) error {
 		defer func() { cancel(); <-done }()
-		ctx, stop := context.WithTimeout(ctx, drainWithin)
-		defer stop()
-		return w.Drain(ctx)
+		if err := w.Drain(ctx); err != nil {
+			return fmt.Errorf("close worker: %w", err)
+		}
+		return nil
 	})
 	return nil
 }

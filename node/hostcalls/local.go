@@ -32,6 +32,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect/smtp"
 	"github.com/windrow-dev/windrow/runtime/connect/tcp"
 	"github.com/windrow-dev/windrow/runtime/worker"
+	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -45,6 +46,7 @@ type Local struct {
 	calls    *capability.Server
 	connect  *connect.Server
 	sessions *connect.Limit
+	relayed  relayed
 	public   egress.Guard
 	api      atomic.Pointer[api.TaskAPI]
 }
@@ -64,6 +66,14 @@ func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Sto
 	s.Net.HandleCall(callHostCall, l.serveHostCall)
 	s.Net.Handle(remote.Kind, l.serveStream)
 	return l
+}
+
+// Drain sends new sessions of worker nodes to other servers, and waits for the open ones until ctx ends.
+func (l *Local) Drain(ctx context.Context) error {
+	if left := l.relayed.drain(ctx); left > 0 {
+		l.server.Log.Warn("attempts still use connections through this server, and will count as lost", "attempts", left)
+	}
+	return nil
 }
 
 // Close closes the connections to external systems.
@@ -109,17 +119,25 @@ func sessionLimit() int { return min(connlimit.Share(connlimit.OpenFiles())/4, m
 
 // serveStream connects a task on a worker node.
 func (l *Local) serveStream(ctx context.Context, s peer.Stream) {
+	var admitted *queue.Fence
 	err := remote.Serve(ctx, s, func(ctx context.Context, request []byte) (connect.Session, error) {
 		var q worker.HostCall
 		if err := json.Unmarshal(request, &q); err != nil {
 			return nil, err
 		}
+		if !l.relayed.begin(q.Fence) {
+			return nil, connect.ErrRelayLost
+		}
+		admitted = &q.Fence
 		session, err := l.openStream(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
 		if errors.Is(err, capability.ErrUnavailable) {
 			err = fmt.Errorf("%w: %w", connect.ErrRelayLost, err)
 		}
 		return session, err
 	})
+	if admitted != nil {
+		l.relayed.end(*admitted)
+	}
 	if err != nil {
 		l.server.Log.Debug("a stream of a task ended with an error", "worker", s.Peer(), "err", err)
 	}
@@ -183,6 +201,12 @@ func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
 		return nil, &peer.Error{Code: codeRetry, Message: err.Error()}
 	} else if err != nil {
 		return nil, &peer.Error{Code: peer.CodeForbidden, Message: err.Error()}
+	}
+	if q.Op == abi.OpHTTP { // the worker can repeat all other calls on another server
+		if !l.relayed.begin(q.Fence) {
+			return nil, &peer.Error{Code: codeRetry, Message: "the server is stopping"}
+		}
+		defer l.relayed.end(q.Fence)
 	}
 	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
 	if again {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/peer"
@@ -63,8 +62,8 @@ func (r *Remote) forward(ctx context.Context, q *worker.HostCall) (out capabilit
 		return capability.Refused("the request cannot be encoded"), false
 	}
 	list := r.servers.List()
-	if q.Op == abi.OpHTTP && len(list) > 1 { // any server can do this; spare the leader
-		list = append(list[1:], list[0])
+	if q.Op == abi.OpHTTP { // any server can do this
+		list = relaysFor(q.ID, list)
 	}
 	for _, s := range list {
 		reply, err := r.net.Call(ctx, s.RaftAddr, callHostCall, raw)
@@ -84,19 +83,14 @@ func (r *Remote) forward(ctx context.Context, q *worker.HostCall) (out capabilit
 	return capability.Refused("no server responds"), true
 }
 
-// dialServers opens a session on the first server that responds. Any server can do this, so
-// it spares the leader.
+// dialServers opens a session on the first server that accepts it.
 func (r *Remote) dialServers(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
 	q.Trace = tracing.Of(ctx).Headers()
 	request, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
 	}
-	list := r.servers.List()
-	if len(list) > 1 {
-		list = slices.Concat(list[1:], list[:1])
-	}
-	for _, server := range list {
+	for _, server := range relaysFor(q.ID, r.servers.List()) {
 		stream, err := r.net.Dial(ctx, server.RaftAddr, remote.Kind)
 		if err != nil {
 			continue
