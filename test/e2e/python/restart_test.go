@@ -34,11 +34,11 @@ from windrow import context, task
 @task(connections=["db", "cache", "slow"])
 def count() -> int:
     cache = redis.Redis(host="cache")
-    cache.incr(context.id)
+    cache.incr(context.task_id)
     with psycopg2.connect(host="db") as db, db.cursor() as cursor:
         cursor.execute("SELECT pg_sleep(0.1)")
         urllib.request.urlopen("http://slow/").read()
-        cursor.execute("SELECT %s", [int(cache.get(context.id))])
+        cursor.execute("SELECT %s", [int(cache.get(context.task_id))])
         return cursor.fetchone()[0]
 `
 
