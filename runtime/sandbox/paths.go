@@ -13,12 +13,13 @@ type place struct {
 	must bool  // the path ends with a slash, so the target must be a directory
 }
 
-// lookup says when to follow a symbolic link in the last component of a path.
+// lookup says how to treat the last component of a path.
 type lookup uint8
 
 const (
-	followSlash lookup = 1 << iota // if the path ends with a slash, like lstat
-	followName                     // if it does not
+	followSlash lookup = 1 << iota // follow a symbolic link if the path ends with a slash, like lstat
+	followName                     // follow it if the path does not
+	refuseSlash                    // fail before looking for a name with a slash, like open with O_CREAT
 
 	followNever  lookup = 0                        // like rename
 	followAlways        = followSlash | followName // like stat
@@ -31,6 +32,10 @@ func (f *files) resolve(base *node, path string, mode lookup) (place, errno) {
 	for followed := 0; path != ""; {
 		name, rest, slash := strings.Cut(path, "/")
 		path = strings.TrimLeft(rest, "/")
+		namesEntry := p.node != nil && p.node.isDir() && name != "." && name != ".."
+		if mode&refuseSlash != 0 && path == "" && slash && namesEntry {
+			return place{}, errnoIsDir
+		}
 		var err errno
 		if p, err = step(base, p.node, name); err != success {
 			return place{}, err
@@ -177,9 +182,9 @@ func (t *descriptors) openAt(c wasiCall) errno {
 	case oflags&openDirectory != 0 && oflags != openDirectory:
 		return errnoInval
 	case oflags&openCreate != 0 && oflags&openExclusive != 0:
-		mode = followNever
+		mode = followNever | refuseSlash
 	case oflags&openCreate != 0:
-		mode &^= followSlash
+		mode |= refuseSlash
 	}
 	fd, err := t.freeSlot()
 	if err != success {
@@ -207,8 +212,6 @@ func (t *descriptors) openAt(c wasiCall) errno {
 func (f *files) open(p place, oflags uint32, writes bool) (*node, errno) {
 	if oflags&openCreate != 0 {
 		switch {
-		case p.must && p.dir != nil:
-			return nil, errnoIsDir
 		case p.node == nil:
 			return f.create(p, kindFile)
 		case oflags&openExclusive != 0:
