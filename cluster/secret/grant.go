@@ -73,6 +73,7 @@ type manifest struct {
 	capabilities map[string][]string // by task
 	env          map[string]string
 	network      []string // of all tasks
+	optional     []string // hosts that all tasks can do without
 	imported     *wire.ModuleImport
 	checked      []wire.ModuleWorkflow // those with a digest
 }
@@ -96,7 +97,7 @@ func readManifest(r *reader, key documentKey) (*manifest, error) {
 	if err := json.Unmarshal(d.Body, &stored); err != nil {
 		return nil, errors.New("the module's manifest cannot be read")
 	}
-	m := &manifest{capabilities: map[string][]string{}, env: stored.Env, network: stored.Network, imported: stored.Import}
+	m := &manifest{capabilities: map[string][]string{}, env: stored.Env, network: stored.Network, optional: stored.OptionalHosts, imported: stored.Import}
 	m.checked = slices.DeleteFunc(stored.Workflows, func(w wire.ModuleWorkflow) bool { return w.Digest == "" })
 	for i := range stored.Tasks {
 		m.capabilities[stored.Tasks[i].Name] = stored.Tasks[i].Capabilities
@@ -212,6 +213,44 @@ func (s *Store) CheckPublic(task *queue.Spec, host string) error {
 			task.Namespace, host, task.Namespace, strings.Join(append(allowed, host), ","))
 	}
 	return nil
+}
+
+// ReachesAllPublic reports whether a task may reach the whole public internet, and not only listed hosts.
+func (s *Store) ReachesAllPublic(task *queue.Spec) bool {
+	m, err := s.manifest(task)
+	if err != nil {
+		return false
+	}
+	asks := slices.Contains(m.network, wire.NetworkPublic) || slices.Contains(m.capabilities[task.Task], wire.NetworkCapability+wire.NetworkPublic)
+	return asks && slices.Contains(s.Access(task.Namespace).Network, wire.NetworkPublic)
+}
+
+// probedHosts are the metadata services of clouds. Client libraries try them to find out where they run.
+var probedHosts = []string{"169.254.169.254", "169.254.170.2", "fd00:ec2::254", "metadata.google.internal"}
+
+// optionalCapability says that a task can do without the hosts of the pattern that follows.
+const optionalCapability = "optional-host:"
+
+// IsOptional reports whether a task can do without a host. A denied access to it is then an ordinary error.
+func (s *Store) IsOptional(task *queue.Spec, host string) bool {
+	m, err := s.manifest(task)
+	if err != nil {
+		return false
+	}
+	patterns := slices.Concat(probedHosts, m.optional)
+	for _, capability := range m.capabilities[task.Task] {
+		if pattern, ok := strings.CutPrefix(capability, optionalCapability); ok {
+			patterns = append(patterns, pattern)
+		}
+	}
+	if slices.Contains(patterns, "localhost") { // Python resolves this name itself
+		patterns = append(patterns, "127.0.0.1")
+	}
+	host = newAddress(host, 0).host
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		suffix, isWildcard := strings.CutPrefix(strings.ToLower(pattern), "*")
+		return host == suffix || isWildcard && strings.HasSuffix(host, suffix)
+	})
 }
 
 // Access returns what a namespace may use outside of the cluster.

@@ -55,6 +55,24 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 		wanted, strings.Join(found, ", "), found[0])
 }
 
+// HasConnection reports whether a task has a connection to any port of a host.
+func (s *Store) HasConnection(task *queue.Spec, host string) bool {
+	g, err := s.grants(task)
+	if err != nil {
+		return false
+	}
+	host = newAddress(host, 0).host
+	_, namesHost := g.find(host)
+	for _, d := range s.Documents.Documents(command.KindConnection, task.Namespace, "", maxSearched) {
+		c, err := s.read(task.Namespace, d.Name)
+		_, namesConnection := g.find(d.Name)
+		if err == nil && (namesHost || namesConnection) && hostOf(c) == host && allows(c, task.Module) {
+			return true
+		}
+	}
+	return false
+}
+
 // matching returns the names of the connections that a task names for an address.
 func (s *Store) matching(task *queue.Spec, g *grants, wanted address) (names []string) {
 	var endpoints []string // connections of type aws that lead to another system

@@ -145,7 +145,7 @@ func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue
 	}
 	conn, err := c.secrets.ForTask(spec, name)
 	if err != nil {
-		return nil, err
+		return nil, c.denial(spec, name, err)
 	}
 	return c.targetOf(conn), nil
 }
@@ -161,10 +161,13 @@ func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence
 		return &t.Spec, nil
 	}
 	starter, err := c.starter(&t)
-	if err == nil && starter != nil {
-		err = c.secrets.CheckStarter(t.Spec.Namespace, starter, connection)
+	if err != nil || starter == nil {
+		return &t.Spec, err
 	}
-	return &t.Spec, err
+	if err := c.secrets.CheckStarter(t.Spec.Namespace, starter, connection); err != nil {
+		return nil, c.denial(&t.Spec, connection, err)
+	}
+	return &t.Spec, nil
 }
 
 // errNoStarter refuses a built-in task if its rights are unknown.

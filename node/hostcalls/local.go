@@ -84,13 +84,13 @@ func (l *Local) Close() error {
 
 // HandleHostCall implements worker.HostCallHandler.
 func (l *Local) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64, []byte) {
-	return handle(ctx, q, l.calls.Handle)
+	return handle(ctx, q, &l.public, l.calls.Handle)
 }
 
 // OpenStream implements worker.StreamOpener.
 func (l *Local) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Session, error) {
 	session, err := open(ctx, func() (connect.Session, error) { return l.openStream(ctx, q) })
-	if isPublic(err) {
+	if connect.IsKind(err, connect.Public) {
 		return openPublic(ctx, &l.public, l.sessions, q)
 	}
 	return session, err
@@ -153,7 +153,7 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 	if err == nil {
 		err = l.checkScope(ctx, q)
 	}
-	if errors.Is(err, capability.ErrUnavailable) {
+	if errors.Is(err, capability.ErrUnavailable) || connect.IsKind(err, connect.Missing) {
 		return nil, err
 	}
 	if err != nil {
@@ -164,7 +164,7 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 		return nil, &connect.Error{Kind: connect.Public, Message: err.Error()}
 	}
 	if err != nil {
-		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
+		return nil, l.cluster.denial(task, to.Host, err)
 	}
 	target := l.cluster.targetOf(found)
 	for _, t := range append([]*connect.Target{target}, target.Others...) {

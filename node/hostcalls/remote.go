@@ -34,7 +34,7 @@ func NewRemote(net *peer.Net, servers *workernode.Servers, public egress.Guard) 
 
 // HandleHostCall implements worker.HostCallHandler.
 func (r *Remote) HandleHostCall(ctx context.Context, q *worker.HostCall) (int64, []byte) {
-	return handle(ctx, q, r.forward)
+	return handle(ctx, q, &r.public, r.forward)
 }
 
 // OpenStream implements worker.StreamOpener.
@@ -42,7 +42,7 @@ func (r *Remote) OpenStream(ctx context.Context, q *worker.HostCall) (connect.Se
 	session, err := open(ctx, func() (connect.Session, error) {
 		return r.sessions.Open(q.Namespace, func() (connect.Session, error) { return r.dialServers(ctx, q) })
 	})
-	if isPublic(err) {
+	if connect.IsKind(err, connect.Public) {
 		return openPublic(ctx, &r.public, r.sessions, q)
 	}
 	return session, err
@@ -120,12 +120,15 @@ func retryHostCall(ctx context.Context, call func() (again bool)) {
 }
 
 // handle performs a host call, and repeats it while the cluster is unavailable.
-func handle(ctx context.Context, q *worker.HostCall, do func(context.Context, *worker.HostCall) (capability.Reply, bool)) (int64, []byte) {
+func handle(ctx context.Context, q *worker.HostCall, public *egress.Guard, do func(context.Context, *worker.HostCall) (capability.Reply, bool)) (int64, []byte) {
 	var out capability.Reply
 	retryHostCall(ctx, func() (again bool) {
 		out, again = do(ctx, q)
 		return again
 	})
+	if q.Op == abi.OpResolve && out.Code == 0 {
+		out = resolve(ctx, public, out.Data)
+	}
 	return out.Code, out.Data
 }
 

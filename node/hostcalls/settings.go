@@ -159,7 +159,7 @@ func (c clusterCalls) Presign(ctx context.Context, task queue.ID, fence queue.Fe
 	return json.Marshal(map[string]string{"url": signed})
 }
 
-// destination is the argument of CONNECT.
+// destination is the argument of CONNECT and RESOLVE.
 type destination struct {
 	Host    string `json:"host"`
 	Port    int    `json:"port"`
@@ -173,13 +173,19 @@ func readDestination(q *worker.HostCall) (to destination, err error) {
 	return to, nil
 }
 
-// isPublic reports whether a server has allowed a stream that needs no connection.
-func isPublic(err error) bool {
-	e, ok := errors.AsType[*connect.Error](err)
-	return ok && e.Kind == connect.Public
+// denial returns the error for a task that has no access to a host. It fails the attempt, unless the task can do without the host.
+func (c clusterCalls) denial(task *queue.Spec, host string, cause error) error {
+	if c.secrets.IsOptional(task, host) {
+		return &connect.Error{Kind: connect.Denied, Message: cause.Error()}
+	}
+	message := cause.Error()
+	if task.Module != queue.Builtin {
+		message += fmt.Sprintf(". If the task can do without this host, add %.255q to the project's optional-hosts", host)
+	}
+	return &connect.Error{Kind: connect.Missing, Message: message}
 }
 
-// openPublic opens such a stream on this node. It needs no credentials, so its bytes pass no server.
+// openPublic opens a stream to a public host on this node. It needs no credentials, so its bytes pass no server.
 func openPublic(ctx context.Context, guard *egress.Guard, sessions *connect.Limit, q *worker.HostCall) (connect.Session, error) {
 	to, err := readDestination(q)
 	if err != nil {
@@ -198,5 +204,8 @@ func (c clusterCalls) CheckPublic(ctx context.Context, task queue.ID, fence queu
 	if err != nil {
 		return "", err
 	}
-	return spec.Namespace, c.secrets.CheckPublic(spec, host)
+	if err := c.secrets.CheckPublic(spec, host); err != nil {
+		return "", c.denial(spec, host, err)
+	}
+	return spec.Namespace, nil
 }

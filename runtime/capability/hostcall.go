@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/connect"
+	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -57,6 +58,8 @@ type Settings interface {
 	Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
 	// CheckPublic returns an error unless the task may reach a host of the public internet.
 	CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error)
+	// CheckLookup decides whether the task's node may answer abi.OpResolve, and returns the decision for that node.
+	CheckLookup(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
 	// Presign answers abi.OpPresign.
 	Presign(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
 }
@@ -158,6 +161,8 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.Workflows.Trigger(ctx, c.ID, c.Fence, string(id), request)
 	case abi.OpPresign:
 		data, err = s.Settings.Presign(ctx, c.ID, c.Fence, c.Data)
+	case abi.OpResolve:
+		data, err = s.Settings.CheckLookup(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpAPI:
 		data, err = s.API.CallAPI(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpEnv: // from the worker, before the attempt
@@ -176,6 +181,8 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	switch {
 	case errors.Is(err, ErrConflict):
 		return Reply{Code: abi.CodeConflict, Data: []byte(err.Error())}, false
+	case connect.IsKind(err, connect.Missing):
+		return Reply{Code: frame.CodeNoConnection, Data: []byte(err.Error())}, false
 	case err != nil:
 		return Refused(err.Error()), errors.Is(err, ErrUnavailable)
 	}
@@ -293,7 +300,7 @@ func errorType(code int64) string {
 	switch code {
 	case abi.CodeConflict:
 		return "conflict"
-	case abi.CodeRefused:
+	case abi.CodeRefused, frame.CodeNoConnection:
 		return "refused"
 	default:
 		return "invalid_argument"

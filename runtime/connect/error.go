@@ -13,7 +13,7 @@ import (
 )
 
 // Kind says why a stream cannot be opened. A task can retry after all kinds except
-// Denied.
+// Denied and Missing.
 type Kind int
 
 // Kinds of errors.
@@ -24,6 +24,8 @@ const (
 	Denied                      // the task may not use the connection, or its settings are wrong
 	// Public is not a failure. The task may reach the host without a connection, so its own node connects.
 	Public
+	// Missing means that the task has not been given access to the host. The attempt fails even if its code handles the error.
+	Missing
 )
 
 // Error is an error for the guest. The message says what to do, and contains no
@@ -38,6 +40,12 @@ func (e *Error) Error() string { return e.Message }
 
 // ErrRelayLost reports the loss of the server that carries a session for another node. It says nothing about the external system.
 var ErrRelayLost = errors.New("the server that connects the task was lost")
+
+// IsKind reports whether err wraps an Error of the given kind.
+func IsKind(err error, kind Kind) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Kind == kind
+}
 
 // IsDown reports whether an error says that a system cannot be found, or accepts no connection. A direct
 // connect fails then. So Open should, too: the task then gets the error that it knows.
@@ -75,7 +83,7 @@ func Explain(err error) *Error {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.Is(err, egress.ErrRefused):
-		return &Error{Denied, "the address of the system is not allowed: windrow connection test shows why, and whether --egress-allow helps"}
+		return &Error{Missing, "the address of the system is not allowed: windrow connection test shows why, and whether --egress-allow helps"}
 	case errors.Is(err, egress.ErrProxy):
 		return &Error{Unreachable, "the servers do not reach the system through their proxy: windrow connection test shows why"}
 	case errors.As(err, &header):

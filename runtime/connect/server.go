@@ -25,7 +25,7 @@ func (s *Server) Open(ctx context.Context, to *Target) (Session, error) {
 		return traced(ctx, session), nil
 	}
 	e := Explain(err)
-	if e.Kind != Denied {
+	if e.Kind != Denied && e.Kind != Missing {
 		s.Log.Warn("failed to open a connection for a task", "namespace", to.Namespace, "connection", to.Name, "type", to.Type, "err", err)
 	}
 	return nil, &Error{e.Kind, fmt.Sprintf("connection %s: %s", to.Name, e.Message)}

@@ -31,7 +31,7 @@ func TestServer_explainsErrors(t *testing.T) {
 		says string
 	}{
 		{&connect.Error{Kind: connect.Refused, Message: "wrong password"}, connect.Refused, "wrong password"},
-		{fmt.Errorf("%w: private", egress.ErrRefused), connect.Denied, "--egress-allow"},
+		{fmt.Errorf("%w: private", egress.ErrRefused), connect.Missing, "--egress-allow"},
 		{&net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, connect.Refused, "check the host"},
 		{context.DeadlineExceeded, connect.TimedOut, "in time"},
 		{&net.DNSError{Name: "db.invalid", IsNotFound: true}, connect.Unreachable, "db.invalid is unknown"},

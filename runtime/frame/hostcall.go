@@ -17,6 +17,10 @@ const (
 	MaxReply = 2 << 20
 )
 
+// CodeNoConnection is the code of a reply that denies access to a host. The guest sees abi.CodeRefused instead, and
+// the attempt fails even if the guest handles that error.
+const CodeNoConnection = -1000
+
 // OpKeepChildren is a host call of the sandbox itself, made before a commit. Its data continues a list of ChildRun objects that are
 // separated by commas. The parent starts these children if it has to kill the attempt.
 const OpKeepChildren int32 = 1001

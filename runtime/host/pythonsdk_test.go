@@ -28,7 +28,7 @@ func TestPythonSDK_passesItsTestsInASandbox(t *testing.T) {
 		}
 	}
 	h := newLanguageHost(t)
-	m := sourceModule(t, source.Manifest{Language: "python", Entry: "suite"}, files)
+	m := sourceModule(t, source.Manifest{Language: "python", Entry: "suite", OptionalPrograms: []string{"*"}}, files)
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}

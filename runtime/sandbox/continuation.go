@@ -194,10 +194,15 @@ func (c *continuation) call(op int32, arg []byte) uint64 {
 		r.host.toldSoft = true
 	}
 	switch {
+	case a.Code == frame.CodeNoConnection:
+		r.recordRefusal(noConnection(a.Data))
+		return r.refuse(abi.CodeRefused, string(a.Data))
 	case a.Code < 0:
 		return r.refuse(a.Code, string(a.Data))
 	case a.HasData:
 		return r.answer(a.Data)
+	case op == abi.OpRefuse && len(arg) > 0:
+		r.recordRefusal(decodeRefusal(arg))
 	case op == abi.OpWait:
 		return c.waitInCall()
 	case op == abi.OpLog && r.attempt.Inspect:
@@ -226,8 +231,8 @@ func (c *continuation) inspect(op int32, arg []byte) uint64 {
 
 // request checks the argument of WAIT, and adds the deferral.
 func (c *continuation) request(arg []byte) error {
-	if c.mod == nil || c.r.host.failed != nil || len(c.record.Origin) == 0 {
-		return errors.New("only the function of a reactor's task can wait, and not after FAIL")
+	if c.mod == nil || c.r.host.failed != nil || c.r.host.refusal != nil || len(c.record.Origin) == 0 {
+		return errors.New("only the function of a reactor's task can wait, and not after FAIL or a refusal")
 	}
 	for _, s := range c.r.streams.sessions { // order: any reason will do
 		if err := s.Save(); err != nil && !errors.Is(err, session.ErrLost) {

@@ -50,7 +50,7 @@ func (m *memory) clear() {
 func (m *memory) Allocate(_, _ uint64) experimental.LinearMemory {
 	if m.lent {
 		// In Wasm 2.0 an instance has one memory, so never lend it twice.
-		return refusal{m}
+		return noMemory{m}
 	}
 	m.lent = true
 	return m
@@ -104,11 +104,11 @@ func (m *memory) grown() {
 // Free implements experimental.LinearMemory.
 func (m *memory) Free() { m.clear() }
 
-type refusal struct{ m *memory }
+type noMemory struct{ m *memory }
 
-func (r refusal) Reallocate(uint64) []byte {
+func (r noMemory) Reallocate(uint64) []byte {
 	r.m.refused = true
 	return nil
 }
 
-func (refusal) Free() {}
+func (noMemory) Free() {}

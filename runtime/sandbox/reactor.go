@@ -24,6 +24,7 @@ type hostState struct {
 	toldSoft bool   // the guest knows that the soft time limit has passed
 	exitCode int32  // of a command that has succeeded
 	requests sideRequests
+	refusal  *refusal // the first one; it replaces any other outcome
 
 	cancellation cancellation
 }
@@ -52,6 +53,8 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 			return r.refuse(abi.CodeSize, "FAIL accepts at most 4096 bytes")
 		}
 		r.host.failed = append([]byte{}, arg...)
+	case abi.OpRefuse:
+		return r.answerRefuse(arg)
 	case abi.OpLog:
 		r.logLine(arg)
 	case abi.OpProgress:
@@ -64,7 +67,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		if r.attempt.Progress {
 			r.out.report(r.attempt.Seq, arg)
 		}
-	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpAPI:
+	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpAPI, abi.OpResolve:
 		return r.ask(op, arg)
 	case abi.OpRuns, abi.OpSteps, abi.OpResult, abi.OpSetVariable, abi.OpShared, abi.OpShare, abi.OpOffer:
 		return r.ask(op, arg)
@@ -269,7 +272,11 @@ func (r *runner) ask(op int32, arg []byte) uint64 {
 // askQuietly makes a host call of which the guest learns nothing.
 func (r *runner) askQuietly(q *frame.HostCall) (answer []byte, err error) {
 	pending, answered := r.host.waiting, r.host.answered
-	if int64(r.askFor(q)) < 0 {
+	code := int64(r.askFor(q))
+	if code == frame.CodeNoConnection {
+		r.recordRefusal(noConnection(r.host.waiting))
+	}
+	if code < 0 {
 		err = errors.New(string(r.host.waiting))
 	} else {
 		answer = bytes.Clone(r.host.waiting)

@@ -481,6 +481,8 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 		r.trap(res, err)
 	}
 	switch {
+	case r.host.refusal != nil:
+		res.Exit, res.Message = frame.ExitFail, r.host.refusal.failure(r.host.failed)
 	case r.host.failed != nil && (res.Exit == frame.ExitOK || res.Exit == frame.ExitCode):
 		res.Exit, res.Message = frame.ExitFail, r.host.failed
 	case r.ranOutOfMemory(res):

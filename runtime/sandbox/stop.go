@@ -85,6 +85,17 @@ func (s *stopper) begin(now time.Time, timeout time.Duration, cpu, used int64) {
 	s.arm(now, used)
 }
 
+// shorten ends the attempt after d, unless its deadline is earlier. Only the guest's thread calls it.
+func (s *stopper) shorten(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	if end := now.Add(d); end.Before(s.deadline) {
+		s.deadline = end
+		s.look(now)
+	}
+}
+
 // use sets the instance that runs the attempt.
 func (s *stopper) use(mod api.Module) {
 	s.mu.Lock()

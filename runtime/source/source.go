@@ -52,6 +52,9 @@ type Manifest struct {
 	// OptionalPackages names the packages without which the tasks of a Python module can do. If one of them
 	// cannot work, an attempt that catches the error of using it still succeeds.
 	OptionalPackages []string `json:"optional_packages,omitempty"`
+	// OptionalPrograms and OptionalHosts say the same of programs and of hosts without a connection.
+	OptionalPrograms []string `json:"optional_programs,omitempty"`
+	OptionalHosts    []string `json:"optional_hosts,omitempty"`
 	// Entry is the module to import ("shop.tasks") in Python, and the path of the file to
 	// load ("src/index.js") in JavaScript.
 	Entry string `json:"entry"`

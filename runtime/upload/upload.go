@@ -192,7 +192,7 @@ func read(b []byte, limits module.Limits) (host.Module, wire.Module, error) {
 	if source.Is(b) {
 		man, err := source.Check(b)
 		out := wire.Module{Kind: host.KindScript, Language: man.Language, Workflows: []wire.ModuleWorkflow{}}
-		out.Env, out.Network = man.References(), man.Network
+		out.Env, out.Network, out.OptionalHosts = man.References(), man.Network, man.OptionalHosts
 		for _, p := range man.Parts {
 			out.Parts = append(out.Parts, wire.Blob{Digest: p.Digest, Size: p.Size})
 		}

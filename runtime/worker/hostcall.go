@@ -42,7 +42,7 @@ const CodeRelayLost int64 = -2000
 const (
 	questionBurst = 50
 	questionEvery = 20 * time.Millisecond
-	// startEvery is the interval for calls that start runs or read tasks. Celery's tasks often do
+	// startEvery is the interval for calls that start runs, read tasks or resolve names. Celery's tasks often do
 	// so for thousands of others, one by one.
 	startEvery = time.Millisecond
 )
@@ -64,7 +64,7 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 			return
 		}
 		every := questionEvery
-		if op == abi.OpStart || op == abi.OpAPI {
+		if op == abi.OpStart || op == abi.OpAPI || op == abi.OpResolve {
 			every = startEvery
 		}
 		wait := rate.next(time.Now(), every)
@@ -138,7 +138,7 @@ const streamEndWithin = 5 * time.Second
 // streamCodes contains the error codes of the guest ABI.
 var streamCodes = map[connect.Kind]int64{
 	connect.Unreachable: abi.CodeUnreachable, connect.Refused: abi.CodeConnectionRefused,
-	connect.TimedOut: abi.CodeTimedOut, connect.Denied: abi.CodeRefused,
+	connect.TimedOut: abi.CodeTimedOut, connect.Denied: abi.CodeRefused, connect.Missing: frame.CodeNoConnection,
 }
 
 // acceptStreams lets an attempt open streams.

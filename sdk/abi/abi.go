@@ -50,6 +50,8 @@ const (
 	OpShare       int32 = 39 // the next piece of the attempt's changes of the shared files, or of an output; they take effect together with its result
 	OpWait        int32 = 40 // {runs, any, signals, after, cancelled, cancel, send}: waits without a worker slot; returns the envelope of the next attempt
 	OpDebug       int32 = 41 // only in a replay: shows a text to the user; returns the next line of input, or nothing at its end
+	OpRefuse      int32 = 42 // {type, message}: fails the attempt for good, whatever the guest does next. Without bytes, it returns that refusal, or nothing
+	OpResolve     int32 = 43 // {host, port}: returns the addresses of a public host, or the names of a public address
 	OpCancelled   int32 = 44 // returns "revoked" or "timeout" if the running code must clean up and end; that word as the argument acknowledges it
 )
 

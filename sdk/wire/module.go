@@ -42,6 +42,9 @@ type Module struct {
 	Env map[string]string `json:"env,omitempty"`
 	// Network lists the public hosts that all tasks of the module ask for.
 	Network []string `json:"network,omitempty"`
+	// OptionalHosts lists the hosts that the module's tasks can do without. Trying
+	// one without a connection is an ordinary error, and does not fail the attempt.
+	OptionalHosts []string `json:"optional_hosts,omitempty"`
 	// Parts lists the installed packages at the end of a source archive. The cluster
 	// stores each one once. Lists of modules omit it.
 	Parts []Blob `json:"parts,omitempty"`

@@ -64,7 +64,7 @@ func TestRead_explainsProblems(t *testing.T) {
 	}
 	got := strings.Split(shown(t, list), "\n")
 	for i, want := range []string{`cloud: tasks cannot use the type "google_cloud_platform"`, "odd: it is neither", "text: its extra is not a JSON object",
-		"url: uri: not a valid URL", `web {"type":"http","host":"https://api.example.com","headers":{"X-Key":"k"},"extra":{"timeout":5}}`} {
+		"url: uri: not a valid URL", `web {"type":"http","host":"https://api.example.com","headers":{"X-Key":"k"},"extra":{"default_headers":true,"timeout":5}}`} {
 		if !strings.HasPrefix(got[i], want) || strings.Contains(got[i], "secret") {
 			t.Errorf("got %s, want %s", got[i], want)
 		}

@@ -56,7 +56,7 @@ var sessionOptions = []string{"timeout", "allow_redirects", "proxies", "proxy", 
 	"content-type", "user-agent"}
 
 // readHeaders moves the members of extra to the headers, because Airflow sends them with each
-// HTTP request.
+// HTTP request that does not set them itself.
 func readHeaders(s *wire.ConnectionSettings) {
 	for name, value := range s.Extra {
 		if slices.Contains(sessionOptions, strings.ToLower(name)) {
@@ -74,5 +74,8 @@ func readHeaders(s *wire.ConnectionSettings) {
 			s.Headers[name] = fmt.Sprint(text)
 			delete(s.Extra, name)
 		}
+	}
+	if len(s.Headers) > 0 {
+		s.Extra["default_headers"] = json.RawMessage("true")
 	}
 }

@@ -18,6 +18,8 @@ type moduleSettings struct {
 	Env              map[string]any `json:"env" toml:"env"`
 	Network          any            `json:"network" toml:"network"` // a text, or a list of them
 	OptionalPackages []string       `json:"-" toml:"optional-packages"`
+	OptionalPrograms []string       `json:"-" toml:"optional-programs"`
+	OptionalHosts    []string       `json:"optional-hosts" toml:"optional-hosts"`
 	Connections      []string       `json:"-" toml:"connections"`
 }
 
@@ -28,6 +30,7 @@ func addSettings(m *source.Manifest, dir string) error {
 		return err
 	}
 	m.Connections = s.Connections
+	m.OptionalPrograms, m.OptionalHosts = s.OptionalPrograms, s.OptionalHosts
 	hosts, isList := s.Network.([]any)
 	if !isList && s.Network != nil {
 		hosts = []any{s.Network}

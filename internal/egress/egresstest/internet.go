@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -167,7 +168,9 @@ func (n *Internet) answer(m *dnsmessage.Message) {
 	name := strings.TrimSuffix(q.Name.String(), ".")
 	next := n.names[name]
 	var body dnsmessage.ResourceBody
-	switch {
+	switch owner := n.ownerOf(name); {
+	case q.Type == dnsmessage.TypePTR && owner != "":
+		body = &dnsmessage.PTRResource{PTR: dnsmessage.MustNewName(owner + ".")}
 	case len(next) == 0:
 		m.RCode = dnsmessage.RCodeNameError
 		return
@@ -182,6 +185,19 @@ func (n *Internet) answer(m *dnsmessage.Message) {
 	if len(next) > 1 {
 		n.names[name] = next[1:]
 	}
+}
+
+// ownerOf answers a reverse query such as 4.3.2.1.in-addr.arpa with the alphabetically first name of the address, or "".
+func (n *Internet) ownerOf(query string) string {
+	parts := strings.Split(strings.TrimSuffix(query, ".in-addr.arpa"), ".")
+	slices.Reverse(parts)
+	address, _ := netip.ParseAddr(strings.Join(parts, ".")) // no name has the zero address
+	for _, name := range slices.Sorted(maps.Keys(n.names)) {
+		if slices.Contains(n.names[name], address) {
+			return name
+		}
+	}
+	return ""
 }
 
 // Certificate returns a certificate for a name, which is its own authority. Servers and clients can use it.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -61,6 +63,7 @@ END`,
 	`seq 2 | sed '1i\first'; seq 2 | sed '$a last'; seq 3 | sed '2c two'; echo abc | sed 'y/abc/xyz/'; seq 2 | sed -e 's/1/a/' -e 's/2/b/'; seq 3 | sed -n '2{s/2/two/;p}'`,
 	`echo a > f; sed -i 's/a/b/' f; cat f; sed -i.bak 's/b/c/' f; ls; seq 4 | sed 'n;d'; seq 2 | sed G`,
 	`echo '$HOME/x' | sed 's/\$HOME/~/'; printf 'k=v # c\n' | sed 's/ *#.*$//'; echo "a.b" | sed 's/[.]/-/'`,
+	`echo a | sed 's/a/\$b\&/'`,
 	// dates
 	`date -u -d '2027-01-31' +%F; date -u -d '2027-01-31 +1 day' +%Y/%m/%d; date -u -d '2 days ago' +%F; date -u -d yesterday +%F; date -u -d @86400 +%s; date -u -d '2027-01-05 10:30' '+%-d %H:%M %A %j'`,
 	`date -u -d '2027-03-31 -1 month' +%F; date -u -d '2027-01-31T10:00:00Z' +%T`,
@@ -82,9 +85,31 @@ func TestScripts_behaveAsInBash(t *testing.T) {
 
 		var got, problems bytes.Buffer
 		s := &script{stdin: strings.NewReader(""), stdout: &got, stderr: &problems, dir: t.TempDir()}
-		code, err := s.run(t.Context(), text)
+		code, err := s.runChecked(t.Context(), text, []string{"nosuchprogram", "date"})
 		if err != nil || code != command.ProcessState.ExitCode() || plain(got.String()) != plain(want.String()) {
 			t.Errorf("%s\nexit code %d, %v:\n%s%s\nin bash, exit code %d:\n%s", text, code, err, &got, &problems, command.ProcessState.ExitCode(), &want)
+		}
+	}
+}
+
+func TestScripts_cannotIgnoreWhatTheShellLacks(t *testing.T) {
+	for text, program := range map[string]string{
+		`psql -c 'SELECT 1' 2>/dev/null || true`:        "psql",
+		`x=$(/usr/bin/awk 1 | cat)`:                     "awk",
+		`bash -c 'dbt run'`:                             "dbt",
+		`if command -v dbt; then dbt run; fi`:           "dbt",
+		`echo 'a,b' | sed -E 's/([a-z]),/\U\1-/' | cat`: "sed",
+		`echo a | grep --byte-offset a | cat`:                      "grep",
+		`x=$(date -d '2025-03-31 last monday')`:         "date",
+		`printf '%05.1f' 3.14159`:                       "printf",
+		`cp --parents a b`:                              "cp",
+		`ulimit -n 9`:                                   "ulimit",
+	} {
+		var out bytes.Buffer
+		s := &script{stdin: strings.NewReader(""), stdout: &out, stderr: io.Discard, dir: t.TempDir()}
+		_, err := s.runChecked(t.Context(), text+"; echo continued", nil)
+		if refused, ok := errors.AsType[*refusal](err); !ok || refused.program != program || out.Len() > 0 {
+			t.Errorf("%s: got %v and the output %q, want a refusal of %s", text, err, &out, program)
 		}
 	}
 }

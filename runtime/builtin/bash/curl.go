@@ -222,7 +222,7 @@ func (r *request) receive(response *http.Response, address string) error {
 	if r.output == "/dev/null" {
 		out = io.Discard
 	} else if r.output != "" && r.output != "-" {
-		file, err := os.Create(r.path(r.output))
+		file, err := os.Create(r.use(accessReplace, r.output))
 		if err != nil {
 			return err
 		}

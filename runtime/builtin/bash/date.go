@@ -33,7 +33,7 @@ func date(p *process) error {
 		format = "%Y-%m-%dT%H:%M:%S+00:00"
 	}
 	if *file != "" {
-		info, err := os.Stat(p.path(*file))
+		info, err := os.Stat(p.use(accessRead, *file))
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	base, ok := parseAbsolute(rest, now)
 	switch {
 	case !ok:
-		return at, fmt.Errorf("%q is not a time, such as 2027-01-31 or 2 days ago", text)
+		return at, fmt.Errorf("%w %q: write one such as 2027-01-31 or 2 days ago", errTime, text)
 	case at.Equal(now):
 		return base, nil
 	}

@@ -55,8 +55,9 @@ func ls(p *process) error {
 	var files []fs.FileInfo
 	var folders []string
 	for _, name := range p.args {
-		info, err := os.Stat(p.path(name))
+		info, err := os.Stat(p.use(accessRead, name))
 		if err != nil {
+			p.useTree(name)
 			return err
 		}
 		if info.IsDir() && !l.folder {
@@ -87,6 +88,7 @@ func (n named) Name() string { return n.name }
 
 // list prints the files of a folder.
 func (l *listing) list(folder string, title bool) error {
+	l.use(accessList, filepath.Join(folder, "*"))
 	entries, err := os.ReadDir(l.path(folder))
 	if err != nil {
 		return err
@@ -174,7 +176,7 @@ func find(p *process) error {
 	}
 	for _, folder := range folders {
 		var found []string
-		err := filepath.WalkDir(p.path(folder), func(file string, entry fs.DirEntry, err error) error {
+		err := filepath.WalkDir(p.useTree(folder), func(file string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}

@@ -107,7 +107,7 @@ func (s *search) run(recursive, silent bool) error {
 func (s *search) tree(roots []string) []string {
 	var all []string
 	for _, root := range roots {
-		_ = filepath.WalkDir(s.path(root), func(path string, entry fs.DirEntry, err error) error {
+		_ = filepath.WalkDir(s.useTree(root), func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || !entry.IsDir() {
 				all = append(all, filepath.Join(root, strings.TrimPrefix(path, s.path(root))))
 			}

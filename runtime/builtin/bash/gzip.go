@@ -35,7 +35,7 @@ func zip(p *process) error {
 				return fmt.Errorf("%s: the name does not end with .gz", name)
 			}
 		}
-		file, err := os.Create(p.path(target))
+		file, err := os.Create(p.use(accessReplace, target))
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"strings"
 
@@ -19,36 +20,42 @@ import (
 // Input has the arguments of the task. runtime/builtin/tasks/builtin/shell.py describes
 // them for callers.
 type Input struct {
-	Command string            `json:"command" windrow:"arg=0"`
-	Env     map[string]string `json:"env,omitempty"`
-	Stdin   json.RawMessage   `json:"stdin,omitempty"`
-	Check   *bool             `json:"check,omitempty"`
+	Command          string            `json:"command" windrow:"arg=0"`
+	Env              map[string]string `json:"env,omitempty"`
+	Stdin            json.RawMessage   `json:"stdin,omitempty"`
+	Check            *bool             `json:"check,omitempty"`
+	OptionalPrograms []string          `json:"optional_programs,omitempty"`
+	ReportFiles      bool              `json:"report_files,omitempty"`
 }
 
 // Ended is the result if the caller accepts any exit code.
 type Ended struct {
-	ExitCode int    `json:"exit_code"`
-	Output   string `json:"output"`            // with stderr
-	Missing  string `json:"missing,omitempty"` // the message about a program that does not exist
+	ExitCode int      `json:"exit_code"`
+	Output   string   `json:"output"` // with stderr
+	Files    []Access `json:"files,omitempty"`
 }
 
 var _ = guest.Handle("bash", func(ctx *guest.Context, in Input) (any, error) {
 	var output, all bytes.Buffer
-	var errors tail
-	var missing string
+	var stderr tail
 	s := &script{
 		env: in.Env, stdin: bytes.NewReader(textOf(in.Stdin)), dial: ctx.DialContext,
-		stdout: each{os.Stdout, &output, &all}, stderr: each{os.Stdout, &errors, &all},
-		onMissing: func(message string) { missing = message },
+		stdout: each{os.Stdout, &output, &all}, stderr: each{os.Stdout, &stderr, &all},
 	}
-	code, err := s.run(ctx, in.Command)
+	if in.ReportFiles {
+		s.accesses = &accessLog{seen: map[Access]bool{}}
+	}
+	code, err := s.runChecked(ctx, in.Command, in.OptionalPrograms)
+	if refused, ok := errors.AsType[*refusal](err); ok {
+		return nil, guest.Fatal(guest.Errorf("command_not_found", "%v", refused))
+	}
 	switch {
 	case err != nil:
 		return nil, err
-	case in.Check != nil && !*in.Check:
-		return Ended{code, valid(&all), missing}, nil
+	case in.Check != nil && !*in.Check, in.ReportFiles && code == 0:
+		return Ended{code, valid(&all), s.accesses.all()}, nil
 	case code != 0:
-		return nil, guest.Errorf("command_failed", "exit code %d%s", code, errors.reason())
+		return nil, guest.Errorf("command_failed", "exit code %d%s", code, stderr.reason())
 	}
 	return valid(&output), nil
 })

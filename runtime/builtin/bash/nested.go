@@ -65,7 +65,10 @@ func (p *process) nested(text string, options, params []string) error {
 	if len(options) > 0 {
 		text = "set " + strings.Join(options, " ") + "\n" + text
 	}
-	s := &script{env: env, stdin: p.stdin(), stdout: p.Stdout, stderr: p.Stderr, dial: p.script.dial, dir: p.Dir, name: name, onMissing: p.script.onMissing}
+	s := &script{
+		env: env, stdin: p.stdin(), stdout: p.Stdout, stderr: p.Stderr, dial: p.script.dial, dir: p.Dir, name: name,
+		accesses: p.script.accesses, refuse: p.script.refuse,
+	}
 	code, err := s.run(p.ctx, text, params...)
 	if err == nil && code != 0 {
 		err = interp.ExitStatus(code)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -32,8 +31,11 @@ const (
 	exitPipe     = 141 // as after SIGPIPE
 )
 
-// errUsage is an error in the arguments of a program.
-var errUsage = errors.New("wrong arguments")
+// errUsage reports arguments that a program does not understand. The original program may, so this is a refusal.
+var errUsage = errors.New("wrong or unsupported arguments")
+
+// errTime is the same for a time, for which date has another exit code.
+var errTime = errors.New("wrong or unsupported time")
 
 // end reports the error of a program, and returns it as the shell's.
 func (p *process) end(err error) error {
@@ -48,6 +50,9 @@ func (p *process) end(err error) error {
 		err = fmt.Errorf("%s: %w", path.Path, path.Err)
 	}
 	fmt.Fprintf(p.Stderr, "%s: %v\n", p.name, err)
+	if errors.Is(err, errUsage) || errors.Is(err, errTime) {
+		p.script.refuse(p.name, err.Error())
+	}
 	if errors.Is(err, errUsage) {
 		return interp.ExitStatus(exitUsage)
 	}
@@ -72,19 +77,14 @@ func (p *process) parse(set *pflag.FlagSet) error {
 }
 
 // path returns the absolute path of a file.
-func (p *process) path(name string) string {
-	if filepath.IsAbs(name) {
-		return name
-	}
-	return filepath.Join(p.Dir, name)
-}
+func (p *process) path(name string) string { return absolutePath(p.Dir, name) }
 
 // open opens a file for reading. The name - means stdin.
 func (p *process) open(name string) (io.ReadCloser, error) {
 	if name == "-" || name == "/dev/stdin" {
 		return io.NopCloser(p.stdin()), nil
 	}
-	file, err := os.Open(p.path(name))
+	file, err := os.Open(p.use(accessRead, name))
 	if err != nil {
 		return nil, err
 	}

@@ -60,6 +60,7 @@ func own() map[string]func(*process) error {
 // ofURoot runs a program of u-root.
 func ofURoot(create func() core.Command) func(*process) error {
 	return func(p *process) error {
+		p.useOperands()
 		c := create()
 		c.SetIO(p.stdin(), p.Stdout, p.Stderr)
 		c.SetWorkingDir(p.Dir)
@@ -67,7 +68,11 @@ func ofURoot(create func() core.Command) func(*process) error {
 			v := p.Env.Get(name)
 			return v.Str, v.Set
 		})
-		return c.RunContext(p.ctx, p.args...)
+		err := c.RunContext(p.ctx, p.args...)
+		if err != nil && strings.Contains(err.Error(), "flag provided but not defined") { // package flag has no type for it
+			return fmt.Errorf("%w: %w", errUsage, err)
+		}
+		return err
 	}
 }
 
@@ -81,19 +86,22 @@ func (s *script) execute(ctx context.Context, args []string) error {
 		p.name = name
 		return p.end(run(p))
 	}
-	message := fmt.Sprintf("%s: command not found: %s", p.name, advice(p.name))
-	if s.onMissing != nil {
-		s.onMissing(message)
-	}
-	fmt.Fprintln(p.Stderr, message)
+	problem := "command not found: " + advice(p.name)
+	s.refuse(p.name, problem)
+	fmt.Fprintf(p.Stderr, "%s: %s\n", p.name, problem)
 	return interp.ExitStatus(exitNotFound)
 }
 
-// findProgram lets `command -v`, `type` and `which` find the programs, which are no files.
-func findProgram(_ context.Context, args []string) ([]string, error) {
+// prepareCall checks each command before it runs. It lets `command -v` and `which` find the programs, which are no files.
+func (s *script) prepareCall(_ context.Context, args []string) ([]string, error) {
+	s.checkBuiltin(args)
 	if len(args) == 3 && args[0] == "command" && args[1] == "-v" || len(args) == 2 && args[0] == "which" {
-		if name := args[len(args)-1]; findRunner(name) != nil {
+		name := args[len(args)-1]
+		if findRunner(name) != nil {
 			return []string{"echo", filepath.Join(binaries, name)}, nil
+		}
+		if !interp.IsBuiltin(name) {
+			s.refuse(name, "command not found: "+advice(name))
 		}
 		if args[0] == "which" {
 			return []string{"false"}, nil

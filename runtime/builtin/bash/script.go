@@ -24,8 +24,9 @@ type script struct {
 	dial           func(ctx context.Context, network, address string) (net.Conn, error)
 	dir            string // /tmp by default
 	name           string // $0, bash by default
-	// onMissing receives the message about each program that does not exist, wherever the script sends its errors. It can be nil.
-	onMissing func(message string)
+	accesses       *accessLog
+	// refuse is called for each missing program or part of one. See runChecked.
+	refuse func(program, problem string)
 }
 
 // syntaxError is the exit code of a script that is not valid.
@@ -44,7 +45,8 @@ func (s *script) run(ctx context.Context, text string, params ...string) (int, e
 	}
 	runner, err := interp.New(
 		interp.Env(expand.ListEnviron(s.environment()...)), interp.Dir(s.dir), interp.StdIO(s.stdin, s.stdout, s.stderr),
-		interp.Params(append([]string{"--"}, params...)...), interp.OpenHandler(open), interp.CallHandler(findProgram),
+		interp.Params(append([]string{"--"}, params...)...), interp.OpenHandler(s.open), interp.CallHandler(s.prepareCall),
+		interp.StatHandler(s.stat), interp.AccessHandler(s.access), interp.ReadDirHandler2(s.globber(file)),
 		interp.ExecHandlers(func(interp.ExecHandlerFunc) interp.ExecHandlerFunc { return s.execute }),
 	)
 	if err != nil {
@@ -73,7 +75,7 @@ func (s *script) environment() []string {
 
 // open opens a file for a redirection. The sandbox has no devices, so those that scripts
 // use are here.
-func open(ctx context.Context, path string, flag int, perm os.FileMode) (io.ReadWriteCloser, error) {
+func (s *script) open(ctx context.Context, path string, flag int, perm os.FileMode) (io.ReadWriteCloser, error) {
 	streams := interp.HandlerCtx(ctx)
 	switch path {
 	case "/dev/null":
@@ -85,6 +87,7 @@ func open(ctx context.Context, path string, flag int, perm os.FileMode) (io.Read
 	case "/dev/stderr", "/dev/fd/2", "/dev/tty":
 		return device{strings.NewReader(""), streams.Stderr}, nil
 	}
+	s.accesses.add(accessOf(flag), streams.Dir, path)
 	file, err := interp.DefaultOpenHandler()(ctx, path, flag, perm)
 	if errors.Is(err, os.ErrPermission) {
 		err = errors.New(path + ": tasks can write only to /tmp")

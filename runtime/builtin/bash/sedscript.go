@@ -176,13 +176,16 @@ func (s *sedParser) substitution(c *sedCommand) error {
 		}
 		s.text = s.text[1:]
 	}
-	c.with = replacement(parts[1])
+	c.with, err = replacement(parts[1])
+	if err != nil {
+		return err
+	}
 	c.pattern, err = compilePattern(parts[0], s.extended, fold)
 	return err
 }
 
 // replacement converts \1 and & to ${1} and ${0}, which package regexp expects.
-func replacement(text string) string {
+func replacement(text string) (string, error) {
 	var out strings.Builder
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
@@ -195,6 +198,12 @@ func replacement(text string) string {
 				out.WriteByte('\n')
 			case next == 't':
 				out.WriteByte('\t')
+			case next == 'r':
+				out.WriteByte('\r')
+			case next == '$':
+				out.WriteString("$$")
+			case 'a' <= next && next <= 'z', 'A' <= next && next <= 'Z':
+				return "", fmt.Errorf(`%w: \%c in a replacement`, errUsage, next)
 			default:
 				out.WriteByte(next)
 			}
@@ -206,7 +215,7 @@ func replacement(text string) string {
 			out.WriteByte(c)
 		}
 	}
-	return out.String()
+	return out.String(), nil
 }
 
 func (s *sedParser) transliteration(c *sedCommand) error {
@@ -216,6 +225,9 @@ func (s *sedParser) transliteration(c *sedCommand) error {
 	parts, err := s.parts(s.text[0], 2)
 	if err != nil {
 		return err
+	}
+	if strings.Contains(parts[0]+parts[1], `\`) {
+		return s.wrong("y takes no escapes here: use tr")
 	}
 	from, to := []rune(parts[0]), []rune(parts[1])
 	if len(from) != len(to) {

@@ -63,7 +63,7 @@ func sortLines(p *process) error {
 	}
 	text := strings.Join(append(lines, ""), "\n")
 	if *output != "" {
-		return os.WriteFile(p.path(*output), []byte(text), 0o644)
+		return os.WriteFile(p.use(accessReplace, *output), []byte(text), 0o644)
 	}
 	_, err := p.Stdout.Write([]byte(text))
 	return err

@@ -46,7 +46,7 @@ func archiver(p *process) error {
 func (a *archive) create() error {
 	out := io.WriteCloser(device{nil, a.Stdout})
 	if a.file != "-" {
-		file, err := os.Create(a.path(a.file))
+		file, err := os.Create(a.use(accessReplace, a.file))
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func (a *archive) create() error {
 
 // add writes a file, or a folder with its content.
 func (a *archive) add(w *tar.Writer, name string) error {
-	root := filepath.Join(a.path(a.folder), name)
+	root := a.useTree(filepath.Join(a.path(a.folder), name))
 	return filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -154,7 +154,7 @@ func (a *archive) extract(header *tar.Header, content io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, header.FileInfo().Mode())
+	file, err := os.OpenFile(a.use(accessReplace, path), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, header.FileInfo().Mode())
 	if err != nil {
 		return err
 	}

@@ -167,7 +167,7 @@ func tee(p *process) error {
 	}
 	out := each{p.Stdout}
 	for _, name := range p.args {
-		file, err := os.OpenFile(p.path(name), mode, 0o644)
+		file, err := os.OpenFile(p.use(accessOf(mode), name), mode, 0o644)
 		if err != nil {
 			return err
 		}

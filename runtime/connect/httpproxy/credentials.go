@@ -3,6 +3,7 @@ package httpproxy
 import (
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -46,9 +47,10 @@ func parameters(to *connect.Target, setting string) (url.Values, error) {
 }
 
 // Authorize adds the headers and the credentials of the connection to a request. They replace those of
-// the guest. It returns a filter for the credentials, in case the system returns them.
+// the guest, unless they are defaults. It returns a filter for the credentials, in case the system returns them.
 func (l *Login) Authorize(r *http.Request) (*redact.Redactor, error) {
 	to, h := l.to, r.Header
+	own := overriding(to, h)
 	for name := range h { // order: each header is checked alone
 		if IsTwin(to, name) {
 			delete(h, name)
@@ -57,6 +59,7 @@ func (l *Login) Authorize(r *http.Request) (*redact.Redactor, error) {
 	for name, value := range to.Headers { // order: each header is set alone
 		h.Set(name, value)
 	}
+	maps.Copy(h, own)
 	r.URL.RawQuery = withParameters(r.URL.RawQuery, l.query)
 	switch scheme, _, _ := strings.Cut(h.Get(authorization), " "); {
 	case l.tokens != nil:
@@ -72,6 +75,23 @@ func (l *Login) Authorize(r *http.Request) (*redact.Redactor, error) {
 		h.Set(authorization, "Basic "+basic(to))
 	}
 	return l.hidden, nil
+}
+
+// overriding returns the headers of a request that win over the connection's. There are none unless the extra setting
+// default_headers says that the connection's headers are only defaults, as they are in Airflow.
+func overriding(to *connect.Target, h http.Header) http.Header {
+	if string(to.Extra["default_headers"]) != "true" {
+		return nil
+	}
+	own := http.Header{}
+	for name := range to.Headers { // order: each header is copied alone
+		name = http.CanonicalHeaderKey(name)
+		isOfClient := name == "Accept" && h.Get(name) == "*/*" // HTTP clients send this if the task has set nothing
+		if h[name] != nil && !isOfClient {
+			own[name] = h[name]
+		}
+	}
+	return own
 }
 
 // Observe notices whether the system has refused a token before it has expired.

@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -231,5 +232,19 @@ func TestUpstreams_limitsEachNamespace(t *testing.T) {
 	}
 	if again, _, _ := u.Get(&connect.Target{Namespace: "other"}); again != first || len(u.cache) != maxCached+1 {
 		t.Errorf("%d are kept", len(u.cache))
+	}
+}
+
+func TestAuthorize_taskOverridesOnlyDefaultHeaders(t *testing.T) {
+	for areDefaults, want := range map[bool]string{true: "second eu text/csv", false: "first eu text/csv"} {
+		to := &connect.Target{Headers: map[string]string{"x-tenant": "first", "X-Region": "eu", "Accept": "text/csv"}}
+		setExtra(to, map[string]any{"default_headers": areDefaults})
+		r := &http.Request{URL: &url.URL{}, Header: http.Header{"X-Tenant": {"second"}, "Accept": {"*/*"}}}
+		if _, err := (&Login{to: to}).Authorize(r); err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Header.Get("X-Tenant") + " " + r.Header.Get("X-Region") + " " + r.Header.Get("Accept"); got != want {
+			t.Errorf("default_headers %v: got %q, want %q", areDefaults, got, want)
+		}
 	}
 }

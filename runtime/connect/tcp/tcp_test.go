@@ -154,7 +154,7 @@ func TestOpen_verifiesCertificates(t *testing.T) {
 
 func TestOpen_checksTheAddress(t *testing.T) {
 	to := target(t, &net.TCPAddr{Port: 4}, nil) // no server gets this port
-	if _, err := New(connect.Options{}).Open(t.Context(), to); err == nil || connect.Explain(err).Kind != connect.Denied {
+	if _, err := New(connect.Options{}).Open(t.Context(), to); err == nil || connect.Explain(err).Kind != connect.Missing {
 		t.Errorf("loopback: %v", err)
 	}
 	if _, err := New(loopback).Open(t.Context(), to); err == nil || connect.Explain(err).Kind != connect.Refused {

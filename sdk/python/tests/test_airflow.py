@@ -412,59 +412,6 @@ class Airflow(unittest.TestCase):
         """)
         self.assertEqual(out.split(), ["False", "True", "True"])
 
-    def test_scripts_that_can_read_anything(self):
-        unknown = [
-            "F=$(echo /a); echo $F; cat $F",
-            "cd `dirname /a/b`; ls",
-            "bash a",
-            "/a/b.sh ",
-            "cd /a && ./b",
-            ". /a",
-            "echo a | xargs cat",
-            "cat a | sh",
-        ]
-        known = [
-            "#!/bin/bash\n/bin/cat \\\n /a",
-            "F=$(mktemp); cat $F",
-            "F=$(date); echo > $F; cat $F",
-            "awk '{print $1}' /a | grep $(date)",
-            "jq . /a",
-        ]
-        known += [
-            "for f in /a/*; do cat $f; done",
-            "for n in $(seq 3); do echo $n; done",
-            "bash -c 'echo a'",
-            "sha256sum /a",
-        ]
-        out = run(f"""
-            from windrow.airflow._script import can_read_anything
-            print(json.dumps([script for script in {unknown + known} if can_read_anything(script, dict())]))
-        """)
-        self.assertEqual(json.loads(out), unknown)
-
-    def test_files_of_scripts(self):
-        scripts = {
-            'F="$DATA/a"; touch $F; echo x >> "${F}"': ["/data/a"],
-            "cd $DATA && n=$(cat count || echo 0); ls -l old": ["/data/count", "/data/old/*"],
-            "echo x | tee -a log-$(date +%F).txt": ["/start/log-*.txt"],
-            "wc -l /a /b-$(date); read n </c; find /d; cp /e /f; sort /g -o /h": [
-                "/a",
-                "/b-*",
-                "/c",
-                "/d/*",
-                "/e",
-                "/g",
-            ],
-            "F=/a/`date`; echo x > $F; echo y >> $F": [],
-            "F=$(mktemp); echo x >> $F; mv $F /a; echo it is in /b": [],
-            "rm -rf /a; mkdir /a; echo x >> /a/b; for f in /c/*; do :; done": ["/c/*"],
-        }
-        out = run(f"""
-            from windrow.airflow._script import uses
-            print(json.dumps([[use.pattern for use in uses(script, dict(DATA="/data"), "/start") if use.is_first] for script in {list(scripts)}]))
-        """)
-        self.assertEqual(json.loads(out), list(scripts.values()))
-
 
 if __name__ == "__main__":
     unittest.main()

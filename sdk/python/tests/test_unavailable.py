@@ -60,7 +60,7 @@ REPORTS = """
         FAST = False
 """
 
-USES = ("grpc.connect()", "CHANNEL.close()", "Client()", "decorated()", "str(CHANNEL)", "int(CHANNEL)", "list(CHANNEL)", "not CHANNEL", "CHANNEL + 1")
+USES = ("grpc.connect()", "CHANNEL.send()", "Client()", "decorated()", "str(CHANNEL)", "int(CHANNEL)", "list(CHANNEL)", "not CHANNEL", "CHANNEL + 1")
 USES += ("CHANNEL == 'a'", "CHANNEL != 1", "__import__('script')", "-CHANNEL", "round(CHANNEL)", "next(CHANNEL)", "aiter(CHANNEL)")
 USES += tuple(use for sign in "+ - * / // % ** @ & | ^ << >>".split() for use in (f"CHANNEL {sign} 2", f"2 {sign} CHANNEL"))
 USES += ("__import__('operator').setitem(CHANNEL, 1, 2)", "__import__('asyncio').run(__import__('asyncio').wait_for(CHANNEL, None))")
@@ -86,12 +86,12 @@ class Unavailable(unittest.TestCase):
 
     def test_use_fails_the_attempt_although_it_is_caught(self):
         failures = run(f"""
-            from windrow._standins import _unavailable
+            from windrow._standins import _refusal
             out = []
             for given in [dict(task="caught", args=[use]) for use in {USES!r}] + [dict(task="late")]:
                 run(**given)
                 out.append([results[-1], json.loads(calls[-1][1])])
-                _unavailable.failure = None
+                _refusal.failure = None
         """)
         for status, failure in failures:
             self.assertEqual((status, failure["type"], failure["retry"]), (1, "unavailable_package", False))
@@ -100,6 +100,9 @@ class Unavailable(unittest.TestCase):
     def test_task_does_not_continue(self):
         job = "import grpc, windrow\ndone = []\n@windrow.task\ndef f():\n try: grpc.f()\n except Exception: done.append('mail')"
         self.assertEqual(run("run(task='f'); out = sys.modules['job'].done", job=job), [])
+
+    def test_closing_an_unused_client_is_harmless(self):
+        self.assertEqual(run("run(task='caught', args=['CHANNEL.close()']); out = results[-1]"), 0)
 
     def test_project_can_do_without_it(self):
         self.assertEqual(run("out = [run(task='late'), results[-1]]", optional=True), ["without its PDF", 0])

@@ -14,11 +14,11 @@ from typing import Any, NoReturn
 import _windrow
 
 from . import _entry
-from ._checks import _blockers, _environment, _missing, _settings, _unimported
+from ._checks import _blockers, _connects, _environment, _missing, _settings, _unimported
 from ._errors import DefinitionError, Fatal
 from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
 from ._schema import _json
-from ._standins import _botocore, _compiled, _sentry, _site, _unavailable
+from ._standins import _botocore, _compiled, _refusal, _sentry, _site, _sockets, _unavailable
 from ._tasks import _host, _interrupt, _wait
 from ._tasks._task import Task, tasks
 
@@ -49,7 +49,8 @@ def load() -> int:
     _environment.load(source.get("env", {}), filled)
     _for_all_tasks[:] = [f"connection:{name}" for name in source.get("connections", ())]
     _packages.use()
-    _unavailable.install(os.path.dirname(_SOURCE), source.get("optional_packages", []))
+    _refusal.optional = {kind: source.get(f"optional_{kind}s", []) for kind in _refusal.optional}
+    _unavailable.install(os.path.dirname(_SOURCE), _refusal.optional["package"])
     if source.get("report"):
         return _load_report(source["entry"])
     _renew.watch()
@@ -58,11 +59,15 @@ def load() -> int:
     try:
         _site.run(_packages.FOLDER)
         _environment.watch()
+        _connects.watch()
         if "airflow" in source:
             _runner = _entry.load_dags(os.path.dirname(_SOURCE), source["airflow"], settings)
         else:
             _load(source["entry"])
         _sentry.finish()
+        _for_all_tasks.extend(
+            f"optional-host:{name}" for name in _sentry.hosts
+        )  # a lost report must not hide the error
         for task in tasks.values():
             task.capabilities += [f"connection:{name}" for name in _sentry.hosts]
             task.signature  # noqa: B018 prepares the conversion of its arguments
@@ -75,7 +80,7 @@ def load() -> int:
             gc.set_threshold(*usual)
         _packages.forget()
         _process.end_import()
-        _unavailable.failure = None  # that of a warm-up
+        _refusal.failure = None  # that of a warm-up
         _renew.find()
         _environment.stop_watching()
     _libraries.warm()
@@ -131,6 +136,9 @@ def _load_runtime() -> int:
     _compiled.install()
     _botocore.install()
     _process.install()
+    if sys.platform == "wasi":
+        _refusal.install()
+        _sockets.install()
     _interrupt.install()
     _warm()
     _renew.find()
@@ -220,7 +228,7 @@ def run() -> int:
     envelope = _windrow.read()
     _renew.renew()
     _process.begin_attempt()
-    _unavailable.in_attempt = True
+    _refusal.in_attempt = True
     shares = envelope.endswith(b',"share_files":true}')  # the runner decodes the envelope later
     has_files = envelope.endswith((b',"files":true}', b',"files":true,"share_files":true}'))
     try:
@@ -231,15 +239,15 @@ def run() -> int:
         status = int(_runner.run(envelope))
         if status == 0:
             _process.end_attempt()
-        for check in _unavailable.final_checks:  # also before a retry, which can succeed
+        for check in _refusal.final_checks:  # also before a retry, which can succeed
             check()
         if status == 0 and shares:
             _shared_files.save()
         if status == 0 and has_files:
             _shared_files.offer_outputs()
-    except (OSError, MemoryError) as e:
+    except (OSError, MemoryError, _refusal.Stop) as e:
         status = _failure.report(e)
-    if _unavailable.failure:
-        status = _failure.report(_unavailable.failure)
+    if _refusal.failure:
+        status = _failure.report(_refusal.failure)
     _sentry.flush()
     return status

@@ -23,6 +23,7 @@ func TestAccess(t *testing.T) {
 	n.Start()
 	t.Run("secrets", func(t *testing.T) { checkSecrets(t, n) })
 	t.Run("public", func(t *testing.T) { checkPublic(t, n) })
+	t.Run("refusals", func(t *testing.T) { checkRefusals(t, n) })
 	t.Run("logins", func(t *testing.T) { checkLogins(t, n) })
 	t.Run("presigned", func(t *testing.T) { checkPresigned(t, n) })
 }

@@ -76,6 +76,9 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 	run(t, "bash", `{"command": "echo wrong >&2; exit 3"}`, "command_failed: exit code 3: wrong")
 	run(t, "bash", `{"command": "echo a; echo b >&2; exit 3", "check": false}`, `{"exit_code":3,"output":"a\nb"}`)
 	run(t, "bash", `{"command": "psql -c 'SELECT 1'"}`, "use the task windrow.sql")
+	run(t, "bash", `{"command": "perl -e 1 | cat", "check": false}`, "command_not_found: perl")
+	run(t, "bash", `{"command": "perl -e 1; echo $?", "optional_programs": ["perl"]}`, `"127"`)
+	run(t, "bash", `{"command": "curl -s http://nowhere || true"}`, "no_connection: ")
 	checkStarters(t, c)
 
 	for name, start := range map[string]func(testing.TB) *testservice.Server{"mysql": testservice.MariaDB, "postgres": testservice.Postgres} {

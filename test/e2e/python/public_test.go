@@ -58,6 +58,7 @@ func serveCustomer(internet *egresstest.Internet) {
 		fmt.Fprintf(w, "%s %s, TLS %v", r.Method, body, r.TLS != nil)
 	}))
 	internet.Name("impostor.example", address)
+	internet.Name("wiki.example", "10.0.0.7")
 	internet.Name("metadata.example", "::ffff:169.254.169.254")
 }
 

@@ -91,6 +91,13 @@ type harness struct {
 	matches []string // of the suite's parts
 }
 
+// allOptional lets a suite continue after a test that needs something that the sandbox lacks.
+const allOptional = `[tool.windrow]
+optional-hosts = ["*"]
+optional-programs = ["*"]
+optional-packages = ["dbm", "socket", "ssl"]
+`
+
 // newHarness uploads the runner as windrow push does. So the packages are those that tasks get.
 func newHarness(t *testing.T, s *suite, c *windrow.Client) *harness {
 	h := &harness{suite: s, client: c, project: t.TempDir(), files: pack(t, s.archives)}
@@ -98,6 +105,7 @@ func newHarness(t *testing.T, s *suite, c *windrow.Client) *harness {
 	h.matches = slices.DeleteFunc(glob(t, s.archives[0].open(t), s.parts), func(part string) bool { return !only.MatchString(part) })
 	for name, text := range map[string]string{
 		"runner.py": docs.Read(t, "testdata/runner.py"), "requirements.txt": strings.Join(s.requirements(), "\n"), "imports.txt": strings.Join(s.imports, "\n"),
+		"pyproject.toml": allOptional,
 	} {
 		must(t, os.WriteFile(filepath.Join(h.project, name), []byte(text), 0o600))
 	}

@@ -1,17 +1,11 @@
 """Lets multiprocessing be imported. Using its locks, queues and pools fails."""
 
-import errno
-
-from _windrow_system import NO_PROCESSES
-
-
-def _refuse(*args, **options):
-    raise OSError(errno.ENOTSUP, NO_PROCESSES)
+from _windrow_system import refuse_process
 
 
 class SemLock:
     SEM_VALUE_MAX = 2**31 - 1
-    __init__ = _refuse
+    __init__ = refuse_process
 
 
-sem_unlink = send = recv = _refuse
+sem_unlink = send = recv = refuse_process

@@ -17,11 +17,21 @@ NO_PROGRAMS = "a task cannot start programs: use a Python package, or a task tha
 _NOBODY = 65534
 
 
-def _refusal(message):
-    def refuse(*args, **options):
-        raise OSError(errno.ENOTSUP, message)
+def on_refusal(kind, name, message):
+    """Is called before the error about a missing "program", or a missing part of a "package". The SDK replaces it to fail the attempt."""
 
-    return refuse
+
+def refuse_process(*args, **options):
+    on_refusal("program", "multiprocessing", NO_PROCESSES)
+    raise OSError(errno.ENOTSUP, NO_PROCESSES)
+
+
+def refuse_program(command, *args, **options):
+    """Takes a command line, a path, or a list of arguments."""
+    is_line = isinstance(command, str | bytes | os.PathLike)
+    words = os.fsdecode(command).split() if is_line else list(command)
+    on_refusal("program", os.path.basename(os.fsdecode(words[0])) if words else "", NO_PROGRAMS)
+    raise OSError(errno.ENOTSUP, NO_PROGRAMS)
 
 
 def _kill(pid, number):
@@ -36,9 +46,9 @@ def _kill(pid, number):
 
 
 def _complete_os():
-    functions = {"getpid": _windrow.getpid, "kill": _kill, "fork": _refusal(NO_PROCESSES)}
+    functions = {"getpid": _windrow.getpid, "kill": _kill, "fork": refuse_process}
     functions |= dict.fromkeys(("getuid", "geteuid", "getgid", "getegid"), lambda: _NOBODY)
-    functions |= dict.fromkeys(("system", "execv", "execve"), _refusal(NO_PROGRAMS))
+    functions |= dict.fromkeys(("system", "execv", "execve"), refuse_program)
     vars(posix).update(functions)
     vars(os).update(functions)
     if not hasattr(time, "thread_time"):
@@ -93,5 +103,5 @@ def install():
 
     _windrow_hashes.install()
     random.len = _length
-    subprocess.Popen.__init__ = _refusal(NO_PROGRAMS)
-    multiprocessing.process.BaseProcess.start = _refusal(NO_PROCESSES)
+    subprocess.Popen.__init__ = lambda self, args, *more, **options: refuse_program(args)
+    multiprocessing.process.BaseProcess.start = refuse_process

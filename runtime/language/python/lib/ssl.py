@@ -4,11 +4,15 @@ Data passes unchanged. If the host does not protect a stream yet, this module as
 CPython's ssl, which HTTP and database packages import. Options for ciphers, protocols and certificates have no effect.
 """
 
+import base64
+import collections.abc
 import enum
 import os
+import sys
 from socket import AF_INET, SO_TYPE, SOCK_STREAM, SOL_SOCKET, create_connection, socket
 
 import _windrow
+import _windrow_system
 
 OPENSSL_VERSION = "OpenSSL 3.0.0 (replaced by the host's TLS)"  # packages refuse older versions
 OPENSSL_VERSION_INFO = (3, 0, 0, 0, 0)
@@ -112,6 +116,15 @@ CertificateError = SSLCertVerificationError
 socket_error = OSError
 
 
+def _refuse(message):
+    _windrow_system.on_refusal("package", "ssl", message)
+    raise NotImplementedError(message)
+
+
+def _refuse_details(*args, **kwargs):
+    _refuse("a task cannot read certificates or other details of TLS, because its node does the handshake")
+
+
 class SSLContext:
     sslsocket_class = None
     keylog_filename = None
@@ -135,7 +148,7 @@ class SSLContext:
     set_ciphers = set_alpn_protocols = set_npn_protocols = set_ecdh_curve = load_dh_params = _ignore
 
     def load_cert_chain(self, certfile, keyfile=None, password=None):
-        raise NotImplementedError("a task cannot use client certificates")
+        _refuse("a task cannot load client certificates: set client_cert and client_key in its connection")
 
     def get_ca_certs(self, binary_form=False):
         return []
@@ -192,8 +205,23 @@ def _check(answer, name):
         raise SSLError(1, message)
 
 
+class _UnknownCertificate(collections.abc.Mapping):
+    """Refuses only when it is read, because asyncio asks for the certificate of every connection."""
+
+    __getitem__ = __iter__ = __len__ = _refuse_details
+
+
+_NAME_CHECKERS = ("urllib3.", "pymongo.", "ldap3.")
+"""These clients read a certificate only to compare its names with the host's, which the node has already done."""
+
+
+def _caller():
+    """Returns the module that has called the calling function."""
+    return sys._getframe(2).f_globals.get("__name__", "")
+
+
 class _Session:
-    """What SSLSocket and SSLObject have in common: a description of the session, as if it had TLS."""
+    """The part that SSLSocket and SSLObject have in common. Only the host knows the details of the session."""
 
     server_side = False
     session = None
@@ -201,8 +229,12 @@ class _Session:
 
     def getpeercert(self, binary_form=False):
         if binary_form:
-            return None
-        return {"subject": (), "subjectAltName": (("DNS", self.server_hostname),)}
+            _refuse_details()
+        if _caller().startswith(_NAME_CHECKERS):
+            return {"subject": (), "subjectAltName": (("DNS", self.server_hostname),)}
+        return _UnknownCertificate()
+
+    get_verified_chain = get_unverified_chain = _refuse_details
 
     def selected_alpn_protocol(self):
         return None
@@ -210,10 +242,10 @@ class _Session:
     selected_npn_protocol = compression = shared_ciphers = selected_alpn_protocol
 
     def cipher(self):
-        return ("TLS_AES_128_GCM_SHA256", "TLSv1.3", 128)
+        if not _caller().startswith("asyncio."):  # it asks for that of every connection
+            _refuse_details()
 
-    def version(self):
-        return "TLSv1.3"
+    version = _refuse_details
 
     def get_channel_binding(self, cb_type="tls-unique"):
         return None
@@ -358,6 +390,24 @@ class DefaultVerifyPaths(tuple):
 
 def get_default_verify_paths():
     return DefaultVerifyPaths()
+
+
+get_server_certificate = _refuse_details
+
+PEM_HEADER, PEM_FOOTER = "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
+
+
+def DER_cert_to_PEM_cert(der_cert_bytes):
+    text = base64.b64encode(der_cert_bytes).decode()
+    lines = [text[start : start + 64] for start in range(0, len(text), 64)]
+    return "\n".join([PEM_HEADER, *lines, PEM_FOOTER, ""])
+
+
+def PEM_cert_to_DER_cert(pem_cert_string):
+    text = pem_cert_string.rstrip()
+    if not (text.startswith(PEM_HEADER) and text.endswith(PEM_FOOTER)):
+        raise ValueError(f"a certificate in PEM format lies between {PEM_HEADER} and {PEM_FOOTER}")
+    return base64.b64decode(text.removeprefix(PEM_HEADER).removesuffix(PEM_FOOTER))
 
 
 def match_hostname(cert, hostname):

@@ -10,7 +10,7 @@ import sys
 import types
 from typing import Any
 
-from .._standins import _unavailable
+from .._standins import _refusal, _unavailable
 from .._traceback import package, position
 
 _DRIVERS = {"psycopg2": "_connect", "psycopg.waiting": "wait_conn"}
@@ -39,7 +39,7 @@ def warnings() -> list[str]:
 def _noting(connect: Any) -> Any:
     @functools.wraps(connect)
     def noted(*args: Any, **options: Any) -> Any:
-        if not _unavailable.in_attempt:
+        if not _refusal.in_attempt:
             _note()
         return connect(*args, **options)
 

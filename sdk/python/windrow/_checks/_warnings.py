@@ -11,7 +11,7 @@ import types
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from .._standins import _site, _unavailable
+from .._standins import _refusal, _site, _unavailable
 from .._traceback import position
 from . import _connects, _environment, _missing, _reachable
 from ._bytecode import import_statements
@@ -34,7 +34,7 @@ _LOST = "loses this value when the attempt ends: keep it in a database or in win
 _NO_PROCESSES = "the sandbox has no processes. To work in parallel, start other tasks"
 _PROCESSES = re.compile(
     r"(subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|wait).*"
-    r"|concurrent\..*ProcessPoolExecutor|asyncio\..*create_subprocess_.*|_windrow_system\.refuse"
+    r"|concurrent\..*ProcessPoolExecutor|asyncio\..*create_subprocess_.*|_windrow_system\.refuse_.*"
 )
 """Names that fail in the sandbox, because it has no processes."""
 
@@ -54,7 +54,7 @@ def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True)
         for line, text in _all(function, function in bound, checks)
         if with_obstacles or text.endswith(_LOST)
     }
-    lines = _site.warnings + _environment.warnings() + _connects.warnings()
+    lines = _site.warnings + _environment.warnings() + _connects.warnings() + _refusal.warnings
     for package, users in _unavailable_packages(graph):
         if with_obstacles or package.optional:
             names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))

@@ -7,6 +7,8 @@ import sys
 from typing import Any
 from urllib.parse import urlsplit
 
+from . import _refusal
+
 _LOOPS = (
     ("sentry_sdk.monitor", "_ensure_running"),
     ("sentry_sdk.sessions", "_ensure_running"),
@@ -51,7 +53,7 @@ def finish() -> None:
 def _submit(worker: Any, send: Any) -> bool:
     """Sends an event. A failure must not change the result of the task."""
     if _is_loaded:
-        with contextlib.suppress(Exception):
+        with contextlib.suppress(Exception, _refusal.Stop):
             send()
     return _is_loaded
 
@@ -63,7 +65,7 @@ def _nothing(*_: Any, **__: Any) -> None:
 def flush() -> None:
     """Sends what Sentry has collected in the attempt, such as logs."""
     if hosts:
-        with contextlib.suppress(Exception):
+        with contextlib.suppress(Exception, _refusal.Stop):
             _client().flush()
 
 

@@ -18,11 +18,12 @@ import json
 import os
 import sys
 import types
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, NoReturn
 
 from .._errors import Fatal
 from .._traceback import package as package_of
+from . import _refusal
 
 
 @dataclasses.dataclass
@@ -53,14 +54,6 @@ _with_fallback: dict[str, Package] = {}
 _top_names: set[str] = set()
 """The first parts of the names in both."""
 
-in_attempt = False
-
-failure: Fatal | None = None
-"""The first use of a package that the project needs, or of something else that the sandbox lacks. The attempt fails with it."""
-
-final_checks: list[Callable[[], None]] = []
-"""Functions that can set the failure at the end of an attempt."""
-
 _import = builtins.__import__
 _FOR_IMPORTS = {"ImportError", "ModuleNotFoundError"}
 
@@ -83,18 +76,7 @@ def _is_importing() -> bool:
 
 def _is_defining() -> bool:
     """Reports whether a member is used for a definition. A file of the user that a task imports can do the task's work."""
-    return _is_importing() and not (in_attempt and package_of(next(_frames()).f_code.co_filename) is None)
-
-
-class Stop(BaseException):
-    """Passes ``except Exception``. Otherwise a task would continue, and for example mail an invoice without its PDF."""
-
-
-def stop(error: Fatal) -> NoReturn:
-    """Ends the running attempt with an error, whatever the task catches."""
-    global failure
-    failure = failure or error
-    raise Stop(str(error)) if in_attempt else error
+    return _is_importing() and not (_refusal.in_attempt and package_of(next(_frames()).f_code.co_filename) is None)
 
 
 def _refuse(member: Any, *_: Any) -> NoReturn:
@@ -106,7 +88,7 @@ def _refuse(member: Any, *_: Any) -> NoReturn:
     )
     error = Fatal(f"{member.__qualname__} was used, but {package}{advice}", type="unavailable_package")
     if not package.optional and not _is_defining():
-        stop(error)
+        _refusal.stop(error)
     raise error
 
 
@@ -123,6 +105,8 @@ class _Member(abc.ABCMeta):
     def __call__(cls, *args: Any, **options: Any) -> Any:
         if _is_importing() and len(args) == 1 and isinstance(args[0], types.FunctionType):  # a decorator
             return functools.wraps(args[0])(lambda *_, **__: _refuse(cls))
+        if cls.__qualname__.endswith(".close"):  # libraries close unused clients at the exit, and no work is lost
+            return None
         return cls._derive()
 
     def _derive(cls, *_: Any) -> Any:

@@ -10,13 +10,13 @@ from .._errors import SoftTimeout
 # Operations; see docs/abi.md.
 OUTPUT, FAIL, LOG, PROGRESS, REMAINING, SPAWN, DEFER, REPLACE, KEEP, KEPT, HTTP = range(1, 12)
 GET, CHANGE, COMMIT, DISCARD, DESCRIBE, EMIT, EVENTS, START, SECRET, VARIABLE, ENV, PRESIGN, API = range(20, 33)
-RUNS, STEPS, RESULT, TRIGGER, SET_VARIABLE, SHARED, SHARE, WAIT, DEBUG = range(33, 42)
+RUNS, STEPS, RESULT, TRIGGER, SET_VARIABLE, SHARED, SHARE, WAIT, DEBUG, REFUSE, RESOLVE = range(33, 44)
 OFFER = 45
 CANCELLED = 44
 
 # Codes of errors.
 UNKNOWN, POINTER, SIZE, SOFT, ARGUMENT, MOMENT, REFUSED = range(-1, -8, -1)
-CONFLICT = -12
+UNREACHABLE, CONFLICT = -9, -12
 
 try:
     from _windrow import HostError as HostError  # type: ignore[import-not-found, unused-ignore]

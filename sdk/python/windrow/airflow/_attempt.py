@@ -13,7 +13,7 @@ from typing import Any
 
 from .._errors import Cancelled, Fatal, Skip
 from .._sandbox import _soft_limit
-from .._standins import _unavailable
+from .._standins import _refusal
 from .._tasks import _interrupt, _state, _wait
 from .._tasks._context import context as attempt
 from . import (
@@ -186,6 +186,7 @@ def _run(task: Any, ti: Any) -> Any:
             ti.progress.reschedule((asked.reschedule_date - _timezone.utcnow()).total_seconds())
         finally:
             _soft_limit.stop()
+            _refusal.stop_if_refused()  # before the callbacks for a success or a retry
         _disk.record(has_failed=False)
         if describes_outlets(task):
             context["outlet_events"].emit(ti.task.outlets)
@@ -308,13 +309,9 @@ def _failed(ti: Any, error: BaseException) -> BaseException:
         outcome = AirflowException(
             f"{error!r}. As in Airflow 3, this run has no logical date. To start one that has: windrow workflow run NAME --date TIME"
         )
-    if (
-        _losses()
-        and ti.try_number > ti.max_tries
-        and not isinstance(outcome, (Skip, Cancelled, Fatal, _unavailable.Stop))
-    ):
+    if _losses() and ti.try_number > ti.max_tries and not isinstance(outcome, (Skip, Cancelled, Fatal, _refusal.Stop)):
         outcome = Fatal(str(outcome))  # the cluster would try again
-    is_last = isinstance(outcome, (Cancelled, Fatal, _unavailable.Stop)) or ti.try_number > ti.max_tries
+    is_last = isinstance(outcome, (Cancelled, Fatal, _refusal.Stop)) or ti.try_number > ti.max_tries
     _end(ti, "skipped" if isinstance(outcome, Skip) else "failed" if is_last else "up_for_retry")
     _state.discard()
     ti.pushed.save()

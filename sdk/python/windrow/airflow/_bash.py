@@ -10,9 +10,10 @@ from typing import Any
 
 from .._errors import Fatal, RunError
 from .._sandbox import _shared_files
+from .._standins import _refusal
 from .._tasks._children import start
 from .._tasks._task import external
-from . import _disk, _placeholder, _running, _script
+from . import _disk, _placeholder, _running
 from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTimeout
 
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
@@ -25,11 +26,7 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
     given = {name: str(value) for name, value in (os.environ if env is None else env).items()}
     given = {name: value for name, value in given.items() if name not in _OWN or value != os.environ.get(name)}
     folder = f"/tmp/airflowtmp{_running.context['ti'].id}"
-    uses = _script.uses(script, given, cwd or folder)
-    _disk.check_script(uses)
-    if _script.can_read_anything(script, given):
-        _disk.check_folders_of_dag()
-    known, own = len(_shared_files.received), _disk.own_changes(script, uses)
+    known, own = len(_shared_files.received), _disk.own_changes()
     # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
     script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"
     _placeholder.check_data(f"{script} {given}", "a shell command")
@@ -38,18 +35,19 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
     limit = task.execution_timeout if _running.deadline is None else round(_running.deadline - time.monotonic(), 3)
     if _running.deadline is not None and limit <= 0:
         raise AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}")
-    call = external("windrow.bash").s(command=script, env=given, check=False).set(timeout=limit or "max")
+    options = {"check": False, "report_files": True, "optional_programs": _refusal.optional["program"]}
+    call = external("windrow.bash").s(command=script, env=given, **options).set(timeout=limit or "max")
     try:
         ended = start(call).get()
     except RunError as e:
+        if e.error_type in ("command_not_found", "no_connection"):
+            _refusal.stop(Fatal(str(e), type=e.error_type))
         raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(
             f"the command was stopped: {e}"
         ) from e
-    _disk.record_script(uses, known, own)
+    _disk.record_script(ended.get("files", []), known, own)
     if output := ended["output"].removesuffix(" ").removesuffix("\n"):
         print(output)
-    if "missing" in ended:  # the script can have ignored that, for example in a pipe
-        raise Fatal(ended["missing"], type="command_not_found")
     return ended["exit_code"], output.rpartition("\n")[2].rstrip()
 
 

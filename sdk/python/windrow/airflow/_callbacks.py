@@ -10,7 +10,6 @@ from typing import Any
 from .. import _traceback
 from .._errors import DefinitionError
 from .._sandbox import _run
-from .._standins import _unavailable
 from .._tasks._context import context as attempt
 from .._tasks._wait import Deferral
 from . import _mail, _running, _sqlalchemy
@@ -70,8 +69,7 @@ class DeadlineAlert:
 
 
 def call(functions: Any, context: Any) -> None:
-    """Calls callbacks. As in Airflow, their errors are only logged."""
-    failure = _unavailable.failure
+    """Calls callbacks. As in Airflow, their errors are only logged. A refusal still fails the attempt."""
     for function in listed(functions):
         try:
             if inspect.iscoroutine(result := function(context)):
@@ -83,7 +81,6 @@ def call(functions: Any, context: Any) -> None:
                 f"the callback {getattr(function, '__name__', type(function).__name__)} has failed:\n{_traceback.text(e)}",
                 file=sys.stderr,
             )
-    _unavailable.failure = failure
 
 
 def after(task: Any, state: str) -> list[Any]:

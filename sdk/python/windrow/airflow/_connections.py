@@ -22,7 +22,7 @@ from ._providers import ProvidersManager
 
 _OF_SERVER = frozenset(
     "tls ca client_cert client_key pool_size cleartext_password server_name sslmode sslrootcert ssl ssl_mode ssl_cert_reqs ssl_check_hostname"
-    " ssl_context verify services role_arn external_id node_identity token_url token_ca scopes subject".split()
+    " ssl_context verify services role_arn external_id node_identity token_url token_ca scopes subject default_headers".split()
 )
 """The members of ``extra`` that the server applies."""
 
@@ -74,6 +74,7 @@ def _for_users(conn_id: str, stored: dict[str, Any]) -> _Fields:
         field.partition(".")[2] for field in hidden if "." in field
     ]  # an import from Airflow turns members into headers
     extra = {**stored.get("extra", {}), **{name: _Hidden(conn_id, name) for name in names}}
+    extra.pop("default_headers", None)  # which that import has added
     has_password = "password" in hidden or "token" in hidden
     password = PLACEHOLDER if has_password and has_login else None
     place = _Fields(stored.get("host"), stored.get("port"), stored.get("schema"))

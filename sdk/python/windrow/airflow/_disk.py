@@ -8,6 +8,7 @@ Older entries of a large folder move to further keys. The entry with the empty n
 from __future__ import annotations
 
 import base64
+import collections
 import contextlib
 import fnmatch
 import functools
@@ -16,17 +17,17 @@ import json
 import os
 import re
 import sys
-import urllib.parse
 import zlib
 from collections.abc import Iterator
+from pathlib import PurePosixPath
 from typing import Any, NoReturn
 
 from .. import _traceback
 from .._errors import Fatal, Retry
 from .._sandbox import _shared_files
-from .._standins import _unavailable
+from .._standins import _refusal
 from .._tasks._state import State, state
-from . import _placeholder, _script
+from . import _placeholder
 
 _FOLDERS, _BYTES = 1000, 60_000  # that an attempt can change, and in a key
 _BATCH = 150  # entries that fit into a key, even with the longest names
@@ -45,7 +46,7 @@ _has_written = False
 def watch(ti: Any) -> Iterator[None]:
     """Observes the running attempt."""
     global _ti
-    if not _unavailable.in_attempt:  # it runs outside a sandbox
+    if not _refusal.in_attempt:  # it runs outside a sandbox
         yield
         return
     if not _shared_files.at_start:
@@ -172,52 +173,39 @@ def _check(path: str, is_listed: bool = False, known: int | None = None) -> None
         _refuse(path, "another run")
 
 
-def _check_matches(pattern: str) -> None:
-    """Checks the names that match the first part of a pattern with a wildcard."""
+def _matches(pattern: str) -> list[str]:
+    """Returns the changed files that match the first part of a pattern with a wildcard."""
     folder, name = os.path.split(re.sub(r"([*?[][^/]*)/.*", r"\1", pattern))
-    for found in fnmatch.filter(_entries(folder), name):
-        _check(os.path.join(folder, found), is_listed=True)
+    return [os.path.join(folder, found) for found in fnmatch.filter(_entries(folder), name)]
 
 
-def check_script(uses: list[_script.Use]) -> None:
-    """Checks the files that a script reads or extends where it first names them. A read of a computed name can mean any match."""
-    for use in uses:
-        if use.is_first and not (use.is_computed and use.appends):
-            _check_matches(use.pattern)
+def _check_matches(pattern: str) -> None:
+    for path in _matches(pattern):
+        _check(path, is_listed=True)
 
 
-def _index() -> str:
-    """Returns the name of a folder that does not exist. Its entries are the quoted folders that the runs of the DAG have changed."""
-    return f"dag:{_ti.dag_id}"
+def own_changes() -> dict[str, str | None]:
+    """Returns what the attempt has changed so far."""
+    return _shared_files.changes() if _has_written else {}
 
 
-def check_folders_of_dag() -> None:
-    """Checks all files in the folders that the DAG has changed, for a script whose text does not show what it reads."""
-    for folder in map(urllib.parse.unquote, () if _is_off() else _entries(_index())):
-        for name in _entries(folder):
-            _check(os.path.join(folder, name))
+def record_script(accesses: list[dict[str, str]], known: int, own: dict[str, str | None]) -> None:
+    """Checks the files that the shell has reported, and records the changes that have arrived while it ran.
 
-
-def own_changes(script: str, uses: list[_script.Use]) -> dict[str, str | None]:
-    """Returns what the attempt has changed of the files that a script names."""
-    changes = _shared_files.changes() if _has_written else {}
-    return {
-        path: version
-        for path, version in changes.items()
-        if path in script or any(use.appends and fnmatch.fnmatch(path, use.pattern) for use in uses)
-    }
-
-
-def record_script(uses: list[_script.Use], known: int, own: dict[str, str | None]) -> None:
-    """Records the changes that have arrived while a script ran. They show which files it has extended under computed names."""
+    The script started after ``known`` changes had arrived, and after the attempt had made its ``own``.
+    """
     changes = [(path, version) for path, version in _shared_files.received[known:] if own.get(path, "") != version]
-    paths = [path for path, version in changes if version != _shared_files.FOLDER]
-    for use in uses:
-        for path in fnmatch.filter(paths, use.pattern) if use.appends and not _is_off() else ():
-            if paths.count(path) > 1:
-                _refuse(path, "a task beside this one")
-            if use.is_first and use.is_computed and path not in own:
-                _check(path, known=known)
+    writers = collections.Counter(path for path, _ in changes)
+    replaced: set[str] = set()
+    for access in () if _is_off() else accesses:
+        kind, path = access["kind"], access["path"]
+        if kind == "replace":
+            replaced.add(path)
+        if kind == "append" and writers[path] > 1:
+            _refuse(path, "a task beside this one")
+        for found in _matches(path) if kind == "list" else [path]:
+            if replaced.isdisjoint([found, *map(str, PurePosixPath(found).parents)]):
+                _check(found, is_listed=kind == "list", known=known)
     _read.clear()
     _record(dict(changes), has_failed=False)
 
@@ -243,8 +231,6 @@ def _record(changes: dict[str, str | None], has_failed: bool) -> None:
         _stop(
             f"the task has changed more than {_FOLDERS} folders, so Windrow cannot check whether other runs miss their files"
         )
-    names = (urllib.parse.quote(os.fsencode(folder), safe="") for folder in folders)
-    folders[_index()] = {name: _shared_files.FOLDER for name in names if name not in _entries(_index())}
     for folder, paths in folders.items():
         for start in range(0, len(paths), _BATCH):
             while True:
@@ -276,7 +262,7 @@ def _refuse(path: str, writer: str) -> NoReturn:
 
 
 def _stop(problem: str) -> NoReturn:
-    _unavailable.stop(
+    _refusal.stop(
         Fatal(
             f"{problem}. If your tasks do not need such changes, set WINDROW_SEPARATE_FILES = true in [tool.windrow.env]",
             type="shared_files",

@@ -16,7 +16,7 @@ from .._checks import _environment, _settings, _warnings
 from .._errors import DefinitionError, Fatal
 from .._sandbox import _manifest, _run
 from .._schema import _json
-from .._standins import _unavailable
+from .._standins import _refusal
 from .._tasks import _schedule, _task, _workflow
 from . import _compile, _discovery, _file, _home, _ids, _reads
 
@@ -246,11 +246,11 @@ class Folder:
             self._contents[file].restore()
             return self._contents[file].tasks.get(name)
         tasks = dict(_task.tasks)
-        in_attempt, _unavailable.in_attempt = _unavailable.in_attempt, False
+        in_attempt, _refusal.in_attempt = _refusal.in_attempt, False
         try:
             content = self._import_again(file)
         finally:
-            _unavailable.in_attempt = in_attempt
+            _refusal.in_attempt = in_attempt
         _task.tasks.update(tasks.items() - [(name, tasks.get(name)) for name in content.tasks])
         if workflow and checked[workflow].file == file:
             self._check(file, content, workflow, checked[workflow].digest, name)

@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 
 from .. import _traceback
 from .._errors import Fatal
-from .._standins import _unavailable
+from .._standins import _refusal
 
 PLACEHOLDER = "windrow-logs-in"
 
@@ -69,7 +69,7 @@ def check_sql(data: str | bytes, what: str = "an SQL statement") -> None:
     try:
         check_data(data, what)
     except Fatal as error:  # loops that insert rows often ignore errors
-        _unavailable.stop(error)
+        _refusal.stop(error)
 
 
 def _returned(code: Any, offset: int, function: Any, first: Any) -> None:

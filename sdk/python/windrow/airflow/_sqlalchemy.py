@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .._errors import Fatal
-from .._standins import _unavailable
+from .._standins import _refusal
 
 _CHANGE = re.compile(
     r"\s*(update|insert|create|delete|drop|alter|grant|revoke|refresh|truncate|replace|load|import)\b", re.IGNORECASE
@@ -58,4 +58,4 @@ def checked(run: Any) -> Iterator[None]:
         raise
     finally:
         for kind in _uncommitted.values() if run.is_old else ():
-            _unavailable.stop(Fatal(f"the statement {kind} {problem}"))
+            _refusal.stop(Fatal(f"the statement {kind} {problem}"))

@@ -12,7 +12,7 @@ import time
 import traceback
 from typing import Any
 
-from .._standins import _unavailable
+from .._standins import _refusal
 from .._tasks import _host
 from .._traceback import package
 
@@ -22,7 +22,7 @@ _TURN = 0.002  # seconds
 
 def finish() -> None:
     """Waits for threads. If daemons remain, it calls the functions of atexit, with which clients send what they have collected."""
-    if not (_unavailable.in_attempt and _thread._count()):
+    if not (_refusal.in_attempt and _thread._count()):
         return
     with contextlib.suppress(RuntimeError):  # they would wait forever
         threading._shutdown()  # type: ignore[attr-defined]

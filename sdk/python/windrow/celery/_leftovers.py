@@ -1,4 +1,4 @@
-"""Fails tasks that return with a part of their work undone: a file that will vanish, or a program that has not run."""
+"""Fails tasks that return with their result in a file that will vanish."""
 
 from __future__ import annotations
 
@@ -6,25 +6,20 @@ import builtins
 import functools
 import io
 import os
-import subprocess
 import sys
 import tempfile
-import traceback
 from typing import Any
 
 from .._errors import Fatal
 from .._sandbox import _packages
-from .._standins import _unavailable
+from .._standins import _refusal
 from .._tasks import _host
-from .._traceback import package, position
+from .._traceback import package
 
 _NO_RESULTS = (".log", ".lock", ".pid", "/dev/stdout", "/dev/stderr")
 
 _unread: dict[str, tuple[int, int] | None] = {}
 """The files that the attempt has opened for writing, with their versions then. A task that reads its file later can have passed it on."""
-
-_refusals: list[OSError] = []
-"""The errors of the programs that the attempt has tried to start."""
 
 
 class _Open:
@@ -36,7 +31,7 @@ class _Open:
 
     def __call__(self, file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
         opened = self._open(file, mode, *args, **options)
-        if _unavailable.in_attempt and not isinstance(file, int):
+        if _refusal.in_attempt and not isinstance(file, int):
             if not opened.writable():
                 _unread.pop(_path(file), None)
             elif package(sys._getframe(1).f_code.co_filename) not in ("logging", "loguru"):
@@ -57,39 +52,21 @@ def _noting(rename: Any) -> Any:
     @functools.wraps(rename)
     def noted(src: Any, dst: Any, **options: Any) -> None:
         rename(src, dst, **options)
-        if _unavailable.in_attempt and package(sys._getframe(1).f_code.co_filename) not in ("logging", "loguru"):
+        if _refusal.in_attempt and package(sys._getframe(1).f_code.co_filename) not in ("logging", "loguru"):
             _unread[_path(dst)] = None
 
     return noted
 
 
-def _noting_refusals(start: Any) -> Any:
-    @functools.wraps(start)
-    def noted(*args: Any, **options: Any) -> Any:
-        try:
-            return start(*args, **options)
-        except OSError as e:
-            if _unavailable.in_attempt:
-                _refusals.append(e)
-            raise
-
-    return noted
-
-
 def watch() -> None:
-    """Starts to note both. Call it before the import, because modules keep these functions."""
+    """Starts to note files. Call it before the import, because modules keep these functions."""
     if sys.platform == "wasi" and not isinstance(builtins.open, _Open):
         builtins.open = io.open = _Open()
         os.rename, os.replace = _noting(os.rename), _noting(os.replace)
-        os.system, subprocess.Popen.__init__ = map(_noting_refusals, (os.system, subprocess.Popen.__init__))
 
 
 def check() -> None:
-    """Sets the attempt's failure for such work. Temporary files, logs, locks, the caches of packages, and errors that packages catch are no loss."""
-    for error in _refusals:
-        for frame, line in traceback.walk_tb(error.__traceback__):
-            if package(file := frame.f_code.co_filename) is None:
-                _unavailable.failure = _unavailable.failure or Fatal(f"{position(file, line)}: {error.strerror}")
+    """Records a refusal for such a file. Temporary files, logs, locks and the caches of packages are no loss."""
     for path in sorted(_unread) if not _host.envelope.get("share_files") else ():
         scratch = tempfile.gettempdir()
         if (
@@ -98,4 +75,4 @@ def check() -> None:
             and _version(path) not in (None, _unread[path])
         ):
             message = f"the task has written {path}, but files vanish when an attempt ends: store it in S3 or a database, or in {scratch} if nobody needs it"
-            _unavailable.failure = _unavailable.failure or Fatal(message, type="local_file")
+            _refusal.record(Fatal(message, type="local_file"))

@@ -23,7 +23,7 @@ from kombu.exceptions import EncodeError
 
 from .. import _duration, _errors, _traceback
 from .._sandbox import _soft_limit
-from .._standins import _unavailable
+from .._standins import _refusal
 from .._tasks import _host, _inspect
 from . import (
     _attempt,
@@ -185,7 +185,7 @@ class Worker:
         except BaseException as e:  # the tracer has told nobody
             _soft_limit.stop()
             reason = f"exitcode {e.code or 0}" if isinstance(e, SystemExit) else repr(e)
-            error = _unavailable.failure or (
+            error = _refusal.failure or (
                 e if isinstance(e, Exception) else WorkerLostError(f"Worker exited prematurely: {reason}.")
             )
             _report_failure(task, Context(request, called_directly=False), error, call_handlers=False)
@@ -394,12 +394,16 @@ def check_before_success(tracer: Any) -> None:
     function = cell.cell_contents
 
     def checked(*args: Any, **kwargs: Any) -> Any:
-        result = function(*args, **kwargs)
-        if _unavailable.in_attempt:
-            for check in (*_unavailable.final_checks, _leftovers.check):
+        try:
+            result = function(*args, **kwargs)
+        except Exception:
+            _refusal.stop_if_refused()  # a compiled driver has reported it as an outage
+            raise
+        if _refusal.in_attempt:
+            for check in (*_refusal.final_checks, _leftovers.check):
                 check()
-            if _unavailable.failure:
-                raise _unavailable.failure
+            if refusal := _refusal.current():
+                raise refusal
         if isinstance(result, ResultBase) and _has_header(SENT_ON):
             _values.pack(result, "json")  # raises EncodeError: only a backend converts it
         return result

@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 
 from .._checks import _reachable
 from .._errors import Fatal
-from .._standins import _unavailable
+from .._standins import _refusal
 
 _STATIC = "/app/.windrow/static"
 """The push lists the static files that it has left out in this file."""
@@ -39,6 +39,7 @@ def guard() -> None:
         "_save",
         "_open",
         "exists",
+        "path",
         "delete",
         "listdir",
         "size",
@@ -49,7 +50,7 @@ def guard() -> None:
         setattr(FileSystemStorage, name, _guarded(getattr(FileSystemStorage, name), scratch, before))
     root = os.path.abspath(settings.MEDIA_ROOT)
     if root not in (scratch, os.getcwd(), os.sep):
-        _unavailable.final_checks.append(functools.partial(_check_unchanged, root, dict(_files(root))))
+        _refusal.final_checks.append(functools.partial(_check_unchanged, root, dict(_files(root))))
     if os.path.exists(_STATIC):
         _guard_static()
     _is_default_local = settings.STORAGES.get("default", {}).get("BACKEND", "").endswith(".FileSystemStorage")
@@ -62,7 +63,7 @@ def guard() -> None:
 
 
 def _fail(message: str) -> NoReturn:
-    _unavailable.stop(Fatal(message, type="local_file"))
+    _refusal.stop(Fatal(message, type="local_file"))
 
 
 def _guarded(method: Any, scratch: str, before: set[str]) -> Any:
@@ -70,7 +71,7 @@ def _guarded(method: Any, scratch: str, before: set[str]) -> Any:
 
     @functools.wraps(method)
     def guarded(self: Any, name: Any, *args: Any, **options: Any) -> Any:
-        if _unavailable.in_attempt:
+        if _refusal.in_attempt:
             top = os.path.relpath(self.location, scratch).partition(os.sep)[0]
             is_temporary = top not in (".", "..", *before) and os.path.isdir(
                 os.path.join(scratch, top)
@@ -83,7 +84,7 @@ def _guarded(method: Any, scratch: str, before: set[str]) -> Any:
             writes = changes or (
                 method.__name__ == "_open" and set(options.get("mode", args[0] if args else "")) & set("wax+")
             )
-            if not is_temporary and (writes or not (is_static or os.path.exists(self.path(name)))):
+            if not is_temporary and (writes or not (is_static or os.path.exists(os.path.join(self.location, name)))):
                 _fail(f"{name} is in a FileSystemStorage, but {_ADVICE}")
             if is_static and method.__name__ == "_open":
                 _check_static(name)
@@ -104,7 +105,7 @@ def _check_unchanged(root: str, before: dict[str, tuple[int, int]]) -> None:
     for path, status in _files(root) if os.path.isdir(root) else ():
         if before.get(path) != status:
             message = f"the task has written {os.path.relpath(path, root)} to MEDIA_ROOT, but {_ADVICE}, and write through default_storage"
-            _unavailable.failure = _unavailable.failure or Fatal(message, type="local_file")
+            _refusal.record(Fatal(message, type="local_file"))
 
 
 def _guard_static() -> None:
@@ -114,7 +115,7 @@ def _guard_static() -> None:
 
     @functools.wraps(find)
     def checked(self: Any, path: str, *args: Any, **options: Any) -> Any:
-        if _unavailable.in_attempt:
+        if _refusal.in_attempt:
             _check_static(path)
         return find(self, path, *args, **options)
 

@@ -9,7 +9,7 @@ import os
 import re
 from typing import Any
 
-from .._checks import _blockers, _connects
+from .._checks import _blockers
 from .._errors import DefinitionError
 from .._tasks import _task
 from . import _databases, _setup
@@ -22,7 +22,6 @@ def load(folder: str) -> None:
     if "DJANGO_SETTINGS_MODULE" not in os.environ:
         os.environ["DJANGO_SETTINGS_MODULE"] = _settings(os.path.join(folder, "manage.py"))
     _blockers.check_versions()
-    _connects.watch()
     _databases.install_drivers()
     import django
 

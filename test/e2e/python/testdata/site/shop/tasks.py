@@ -40,6 +40,8 @@ def swallow(what):
             default_storage.save("a.txt", ContentFile("a"))
         elif what == "exists":
             default_storage.exists("a.txt")
+        elif what == "path":
+            default_storage.path("a.txt")
         elif what == "static":
             finders.find(".".join(["site", "css"]))  # with its name in the code, it would be uploaded
         else:

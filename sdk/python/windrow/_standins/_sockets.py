@@ -1,0 +1,156 @@
+"""Makes the module socket give real answers or refuse.
+
+The host connects by name, so the runtime gives each name a placeholder address. That is enough for code that only passes the address
+to ``connect``. Other code gets the node's answer. The addresses of connections stay hidden: packages get the placeholder for them,
+because drivers resolve a name before they connect, and the project's own code is refused.
+"""
+
+from __future__ import annotations
+
+import _socket
+import ipaddress
+import json
+import os
+import socket
+import sys
+from typing import Any, NoReturn
+
+from .. import _traceback
+from .._tasks import _host
+from . import _refusal
+
+_CONNECTORS = ("socket", "urllib3.util.connection", "redis.connection", "psycopg._conninfo_attempts")
+"""These modules only connect to the addresses that they resolve, so a placeholder saves them a host call."""
+
+_LOOPBACK = "127.0.0.1"
+_HOST_NOT_FOUND = 1  # of h_errno
+
+_names: dict[str, str] = {}
+"""The names of resolved addresses, for tasks that may connect only to listed names."""
+
+_getaddrinfo, _create, _connect = socket.getaddrinfo, socket.socket.__init__, socket.socket.connect
+
+
+def install() -> None:
+    """Replaces the functions, before packages import them."""
+    for function in (getaddrinfo, gethostbyname, gethostbyname_ex, gethostbyaddr, getnameinfo):
+        setattr(socket, function.__name__, function)
+    for name, method in {"__init__": _checked_create, "connect": connect, "connect_ex": connect_ex}.items():
+        setattr(socket.socket, name, method)
+
+
+def _checked_create(self: socket.socket, family: int = -1, type: int = -1, proto: int = -1, fileno: Any = None) -> None:
+    try:
+        _create(self, family, type, proto, fileno)
+    except OSError:
+        if type in (socket.SOCK_DGRAM, socket.SOCK_RAW) or family == socket.AF_UNIX:
+            _refusal.report("package", "socket", "a task cannot use UDP, raw or Unix sockets: use TCP")
+        raise
+
+
+def connect(self: socket.socket, address: Any) -> None:
+    try:
+        _connect(self, _by_name(address))
+    except PermissionError:
+        _refusal.stop_if_refused()
+        raise
+
+
+def connect_ex(self: socket.socket, address: Any) -> int:
+    if code := _socket.socket.connect_ex(self, _by_name(address)):
+        _refusal.stop_if_refused()
+    return code
+
+
+def _by_name(address: Any) -> Any:
+    return (_names.get(address[0], address[0]), *address[1:]) if _names else address
+
+
+def getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0) -> list[Any]:
+    placeholders = _getaddrinfo(host, port, family, type, proto, flags)  # this also checks the arguments
+    if host is None or sys._getframe(1).f_globals.get("__name__") in _CONNECTORS:
+        return placeholders
+    *kind, address = placeholders[0]
+    return [(*kind, (found, address[1])) for found in _addresses(host, int(address[1]))]
+
+
+def gethostbyname(host: Any) -> str:
+    return _addresses(host)[0]
+
+
+def gethostbyname_ex(host: Any) -> tuple[str, list[str], list[str]]:
+    return os.fsdecode(host), [], _addresses(host)
+
+
+def gethostbyaddr(host: Any) -> tuple[str, list[str], list[str]]:
+    host = os.fsdecode(host)
+    if host in (_LOOPBACK, "localhost", socket.gethostname()):
+        return "localhost" if host == _LOOPBACK else host, [], [_LOOPBACK]
+    address = host if _is_address(host) else _addresses(host)[0]
+    answer = _resolve(address, 0)
+    if not answer:
+        _refuse(host, f"a task can look up the names of public addresses only, not that of {host}", socket.herror)
+    if not answer["found"]:
+        raise socket.herror(_HOST_NOT_FOUND, "Unknown host")
+    return answer["found"][0], answer["found"][1:], [address]
+
+
+def getnameinfo(sockaddr: Any, flags: int) -> tuple[str, str]:
+    address, service = _socket.getnameinfo(sockaddr, flags | socket.NI_NUMERICHOST)
+    try:
+        return address if flags & socket.NI_NUMERICHOST else gethostbyaddr(address)[0], service
+    except socket.herror:
+        if flags & socket.NI_NAMEREQD:
+            raise _unknown_name() from None
+        return address, service
+
+
+def _addresses(host: Any, port: int = 0) -> list[str]:
+    """Returns the IPv4 addresses of a host."""
+    name = os.fsdecode(host).encode("idna").decode()
+    if name in ("", "localhost", socket.gethostname()) or _is_address(name):
+        return [_socket.gethostbyname(name)]
+    answer = _resolve(name, port)
+    if answer and not answer["found"]:
+        raise _unknown_name()
+    if found := [address for address in answer.get("found", ()) if ":" not in address]:
+        if answer["by_name"]:
+            _names.update(dict.fromkeys(found, name))
+        return found
+    if _traceback.package(sys._getframe(2).f_code.co_filename) is None:
+        problem = (
+            f"the address of {name} is not available: tasks see only those of public IPv4 hosts without a connection"
+        )
+        _refuse(name, f"{problem}. Connect by name instead", socket.gaierror)
+    return [_socket.gethostbyname(name)]
+
+
+def _resolve(host: str, port: int) -> dict[str, Any]:
+    """Returns the node's answer. It is empty if the node does not tell."""
+    try:
+        answer: dict[str, Any] = json.loads(
+            _host.call(_host.RESOLVE, json.dumps({"host": host, "port": port}).encode())
+        )
+    except _host.HostError as e:
+        if e.args[0] == _host.UNREACHABLE:
+            raise socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution") from None
+        _refusal.stop_if_refused()
+        return {}
+    return {} if answer["hidden"] else answer
+
+
+def _is_address(host: str) -> bool:
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True
+
+
+def _unknown_name() -> OSError:
+    return socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+
+
+def _refuse(host: str, message: str, error: type[OSError]) -> NoReturn:
+    _refusal.report("host", host, message)
+    raise error(socket.EAI_NONAME, message)
