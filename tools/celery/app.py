@@ -9,6 +9,7 @@ if sys.platform == "wasi":
 from celery import Celery
 
 app = Celery("t.integration", broker="redis://", backend="redis://")
+app.conf.update(windrow_tasks=["*"], windrow_beat=True)
 app.conf.windrow_connections = ["redis"]
 app.set_default()
 

@@ -17,16 +17,20 @@ from unittest import mock
 if importlib.util.find_spec("celery") is None:
     raise unittest.SkipTest("celery is not installed")
 
-from celery import Celery, chain, chord, group, signals
+from celery import Celery, beat, chain, chord, group, signals
 from celery.canvas import xstarmap
-from celery.exceptions import Ignore
+from celery.exceptions import Ignore, ImproperlyConfigured
+from celery.result import ResultSet
 from celery.schedules import crontab
+from kombu.exceptions import OperationalError
 
-from windrow import _duration
+from windrow import Fatal, _duration
+from windrow._standins import _refusal
 from windrow._tasks import _host
-from windrow.celery import _attempt, _backend, _failure, _manifest, _patch, _place, _plan, _sandbox, _server, _store
+from windrow.celery import _attempt, _backend, _beside, _failure, _manifest, _patch, _place, _plan, _sandbox, _server, _store
 
 app = Celery("proj", set_as_current=False)
+app.conf.windrow_beat = True
 NO_UPLOADS = app.windrow_uploaded = (float("inf"), {})  # a list that is never read again
 
 
@@ -384,6 +388,73 @@ class SideBySide(unittest.TestCase):
             self.app.control.revoke("chosen")
         self.assertIn(("POST", "/v1/tasks/chosen/revoke", {"terminate": False}), self.sent)
         broadcast.assert_called_once()
+
+    def test_missing_or_malformed_list_moves_nothing(self):
+        for settings in ({}, {"windrow_tasks": "reports.*"}, {"windrow_tasks": [add]}, {"WINDROW_TASK": []}, {"windrow_tasks": [], "windrow_beat": True}):
+            other = Celery("other", broker="redis://broker", set_as_current=False)
+            other.conf.update(settings)
+            with self.subTest(settings), self.assertRaisesRegex(ImproperlyConfigured, "windrow_tasks"):
+                other.send_task("billing.charge")
+        self.assertEqual(self.sent, [])
+
+    def test_priorities_keep_the_order_of_the_broker(self):
+        for broker, want in {"redis://broker": [9, 6, 0], "amqp://broker": [0, 3, 9]}.items():
+            other = Celery("other", broker=broker, set_as_current=False)
+            other.conf.update(windrow_tasks=["*"], windrow_beat=True)
+            for priority in (0, 3, 9):
+                other.send_task("double", priority=priority)
+            self.assertEqual([json.loads(body)["priority"] for _, _, body in self.sent[-3:]], want)
+
+    def test_ids_lead_to_moved_tasks(self):
+        self.assertEqual(ResultSet([self.app.AsyncResult("chosen")], app=self.app).get(timeout=5), [7])
+        with mock.patch.object(_backend.Backend, "_forget") as forget:
+            self.app.AsyncResult("chosen").forget()
+        forget.assert_called_once_with("chosen")
+
+    def test_inspect_lists_both(self):
+        self.enterContext(mock.patch("celery.app.control.Control.broadcast", return_value=[{"old": []}]))
+        self.enterContext(mock.patch.object(_beside.Inspect, "_request", return_value={"new": []}))
+        self.assertEqual(self.app.control.inspect().active(), {"old": [], "new": []})
+
+    def test_revoke_reaches_the_broker_while_windrow_is_down(self):
+        self.addCleanup(self.on_broker)
+        self.enterContext(mock.patch.object(_server, "request", side_effect=OperationalError))
+        with mock.patch("celery.app.control.Control.broadcast") as broadcast:
+            self.stays.delay(1).revoke()
+            self.assertRaises(OperationalError, self.app.control.revoke, "may have moved")
+        self.assertEqual(broadcast.call_count, 2)
+
+    def test_beat_does_not_wait_for_windrow(self):
+        has_sent_own, has_sent_moved = threading.Event(), threading.Event()
+        self.enterContext(mock.patch.object(self.one, "apply_async", lambda *_, **__: has_sent_own.wait(10) and has_sent_moved.set()))
+        scheduler = beat.Scheduler(self.app, lazy=True)
+        signals.beat_init.send(sender=mock.Mock(app=self.app, scheduler=scheduler))
+        for name in ("moved_1", "stays"):
+            scheduler.apply_entry(scheduler.Entry(name, name, schedule=3, args=[1], app=self.app))
+        self.assertEqual(self.on_broker(), ["stays"])
+        has_sent_own.set()
+        self.assertTrue(has_sent_moved.wait(10))
+
+    def test_only_one_system_runs_periodic_tasks(self):
+        other = Celery("other", set_as_current=False)  # its broker and its list can depend on variables that the upload lacks
+        other.conf.beat_schedule = {"hourly": {"task": "double", "schedule": 3600}}
+        self.assertEqual(_manifest.schedules(other), [])
+        self.assertIn("windrow_beat = True", "".join(_manifest.warnings(other)))
+        with self.assertRaisesRegex(SystemExit, "run twice"):
+            signals.beat_init.send(sender=mock.Mock(app=app))
+
+    def test_moved_task_cannot_use_one_that_stays(self):
+        self.enterContext(mock.patch.object(_attempt, "current", _attempt.Attempt("own")))
+        self.enterContext(mock.patch.object(_refusal, "failure", None))
+        for use, problem in [
+            (self.stays.s(1).delay, "starts stays"),
+            ((self.one.s(1) | self.stays.s()).delay, "starts stays"),
+            (lambda: self.app.AsyncResult("old").state, "reads task old"),
+            (lambda: self.app.control.revoke("old"), "revokes task old"),
+            (lambda: self.app.control.inspect().active(), "inspects"),
+        ]:
+            self.assertRaisesRegex(Fatal, problem, use)
+        self.assertEqual(self.app.AsyncResult("chosen").state, "SUCCESS")
 
     def test_upload(self):
         names = {task["name"] for task in _manifest.tasks(self.app)}

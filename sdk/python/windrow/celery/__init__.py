@@ -2,8 +2,8 @@
 
     import windrow.celery  # at the top of the file with your Celery application
 
-After that, ``delay``, ``apply_async``, canvases, ``AsyncResult`` and ``app.control`` use Windrow, whatever the settings
-of the application say about brokers. Without a change of your code, set the environment variable
+After that, ``delay``, ``apply_async``, canvases, ``AsyncResult`` and ``app.control`` use Windrow. If the application has a broker,
+the setting ``windrow_tasks`` must list the tasks that move. Without a change of your code, set the environment variable
 ``CELERY_LOADER=windrow.celery.Loader``.
 """
 

@@ -34,6 +34,8 @@ class Attempt:
         """A call that the task has sent with its own id, as self.retry does."""
         self.replacement = b""
         """The graph that self.replace has asked for. The host learns of it last, because it then refuses all other calls."""
+        self.started: set[str] = set()
+        """The ids in the canvases that the task has started. The server does not know later steps yet."""
         self.is_replaced_by_messages = False
         self.has_time_limit = True
 

@@ -18,7 +18,7 @@ from celery.exceptions import ChordError
 from celery.result import result_from_tuple
 
 from .._tasks import _client
-from . import _attempt, _failure, _message, _names, _place, _server, _store, _values
+from . import _attempt, _failure, _message, _migration, _names, _place, _server, _store, _values
 from ._chord import Chord
 
 _POLL = 20.0  # seconds for which the server waits for a result
@@ -67,6 +67,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
         """
         task = _server.task(self.app, id, wait)
         meta = self._meta(id, task)
+        if "id" not in task and meta["status"] == states.PENDING:
+            _migration.check_unknown(self.app, "reads", id)
         if self.app.conf.result_extended and "id" in task:
             meta.update(self._extended(task))
         if task.get("ignore_result") and not wait and not self._stores(task, meta["status"]):

@@ -13,7 +13,7 @@ from celery import beat
 from celery.utils.imports import symbol_by_name
 
 from .._tasks._state import state
-from . import _beside, _server
+from . import _migration, _server
 
 _PACKAGE = "django_celery_beat"
 _SCHEDULER = f"{_PACKAGE}.schedulers:DatabaseScheduler"
@@ -22,13 +22,18 @@ _INTERVAL = 5  # seconds between two looks at the database, as in django-celery-
 _OVERTIME = 60  # seconds for which an attempt can go on sending tasks that are due
 
 
+def has_database_entries() -> bool:
+    """Reports whether the project has django-celery-beat."""
+    django: Any = sys.modules.get("django.apps")
+    return bool(django and django.apps.ready and django.apps.is_installed(_PACKAGE))
+
+
 @functools.cache
 def database_scheduler(app: Any) -> Any:
     """Returns the scheduler class of django-celery-beat if the project uses it, or None. Many name it only on the command line."""
-    django: Any = sys.modules.get("django.apps")
-    if not (django and django.apps.ready and django.apps.is_installed(_PACKAGE)):
+    if not has_database_entries():
         return None
-    if app.conf.get("windrow_database_beat") is False or _beside.is_used(app):
+    if app.conf.get("windrow_database_beat") is False or not _migration.of(app).moves_beat:
         return None
     named, usual = symbol_by_name(app.conf.beat_scheduler), symbol_by_name(_SCHEDULER)
     return named if issubclass(named, usual) else usual if named is beat.PersistentScheduler else None

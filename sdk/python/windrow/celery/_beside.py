@@ -1,21 +1,24 @@
-"""Lets a broker and Windrow work side by side, while an application moves from one to the other.
-
-The setting ``windrow_tasks`` lists the names of the tasks that have moved. They can have wildcards, as in ``task_routes``. All
-other tasks still use the broker. Without the setting, all tasks use Windrow.
-"""
+"""Lets a broker and Windrow work side by side, while an application moves from one to the other."""
 
 from __future__ import annotations
 
+import collections
+import contextlib
 import contextvars
-import fnmatch
+import threading
 from typing import Any
 
 from celery import states
 from celery.app.control import Control as BrokerControl
+from celery.app.control import Inspect as BrokerInspect
+from celery.exceptions import ImproperlyConfigured
+from celery.result import GroupResult
+from kombu.exceptions import OperationalError
 
-from . import _server
+from . import _attempt, _migration, _server
 from ._backend import Backend
-from ._control import Control
+from ._control import Control, listed
+from ._inspect import Inspect
 from ._plan import Plan
 
 PARTS = ("root_id", "parent_id", "group_id", "chord", "chain", "retries")
@@ -27,42 +30,56 @@ way = contextvars.ContextVar("windrow_way", default="")
 """Where Celery's own code sends the calls of the current canvas: to the BROKER, or to Windrow as MESSAGES."""
 
 
-def is_used(app: Any) -> bool:
-    """Reports whether some tasks still use the broker."""
-    return _patterns(app) is not None
-
-
-def _patterns(app: Any) -> Any:
-    """Returns the setting. It is read only once, because each call needs it."""
-    if "windrow_tasks" not in app.__dict__:
-        app.windrow_tasks = app.conf.get("windrow_tasks")
-    return app.windrow_tasks
+_sent_to_broker: collections.deque[str] = collections.deque(maxlen=10_000)
+"""The ids of the latest tasks that this process has sent to the broker. Revoking one of them does not need Windrow."""
 
 
 def has_moved(app: Any, signature: Any, options: dict[str, Any]) -> bool:
     """Reports whether a task or canvas runs on Windrow. A canvas moves when all of its tasks have moved."""
-    if not is_used(app) or way.get() == MESSAGES:
+    migration = _migration.of(app)
+    if migration.lacks_list:
+        raise ImproperlyConfigured(_migration.missing_list(app))
+    if not migration.uses_broker or way.get() == MESSAGES:
         return True
-    if way.get() == BROKER or any(options.get(name) or signature.options.get(name) for name in PARTS):
+    if way.get() == BROKER or _continues(signature, options):
         return False
+    return not any(map(migration.stays, task_names(app, signature)))
+
+
+def check_start(app: Any, signature: Any, options: dict[str, Any]) -> None:
+    """Fails an attempt that starts a task that stays. Canvases and retries that have begun on Windrow end there."""
+    if _migration.of(app).is_partial and not way.get() and not _continues(signature, options):
+        _migration.check_start(app, task_names(app, signature))
+
+
+def _continues(signature: Any, options: dict[str, Any]) -> bool:
+    return any(options.get(name) or signature.options.get(name) for name in PARTS)
+
+
+def task_names(app: Any, signature: Any) -> list[str]:
+    """Returns the names of the tasks in a canvas, with their callbacks."""
     plan = Plan(app, inside=True)  # which asks no server, because only the names matter
     plan.part(signature)
-    return not any(stays(app, name) for name in plan.names)
+    return plan.names
 
 
-def stays(app: Any, task: str) -> bool:
-    """Reports whether a task still uses the broker."""
-    patterns = _patterns(app)
-    return patterns is not None and not any(fnmatch.fnmatchcase(task, pattern) for pattern in patterns)
+def broker_result(result: Any) -> Any:
+    """Notes that the task of a result was sent to the broker."""
+    _sent_to_broker.append(result.id)
+    return result
 
 
 def moved_results(app: Any, result: Any) -> Any:
     """Lets the results of a canvas that has moved use Windrow, also for steps that were not sent yet."""
-    waiting = [result] if hasattr(app.backend, "windrow") else []
+    attempt = _attempt.current
+    is_needed = _migration.of(app).is_partial if attempt else hasattr(app.backend, "windrow")
+    waiting = [result] if is_needed else []
     while waiting:
         if (one := waiting.pop()) is not None:
             waiting += [one.parent, *getattr(one, "results", ())]
-            if not hasattr(one, "results"):
+            if attempt:
+                attempt.started.add(one.id)
+            elif not hasattr(one, "results"):
                 one.backend = app.backend.windrow
     return result
 
@@ -107,6 +124,9 @@ class _Results:
 
     def iter_native(self, result: Any, timeout: float | None = None, *args: Any, **options: Any) -> Any:
         """Yields the results of a group. Those of other sets are read one by one, because both systems can have some."""
+        for member in () if isinstance(result, GroupResult) else result.results:  # a program has made them from ids
+            if member.backend is not self.windrow and self._has_moved(member.id):
+                member.backend = self.windrow
         places = {getattr(member, "backend", None) is self.windrow for member in result.results}
         if places == {True}:
             yield from self.windrow.iter_native(result, timeout, *args, **options)
@@ -117,17 +137,74 @@ class _Results:
                 member.get(timeout=timeout, propagate=False)
                 yield member.id, member.backend.get_task_meta(member.id)
 
+    def forget(self, task_id: str) -> None:
+        if self._has_moved(task_id):
+            self.windrow.forget(task_id)
+        else:
+            super().forget(task_id)  # type: ignore[misc]
+
     def _has_moved(self, task_id: str) -> bool:
         return _server.exists(self.windrow.app, task_id)
 
 
+class BothInspect(BrokerInspect):  # type: ignore[misc]
+    """Adds Windrow's workers to the answers about tasks."""
+
+    def _request(self, command: str, **options: Any) -> Any:
+        replies = super()._request(command, **options) or {}
+        if command in ("active", "reserved", "scheduled", "revoked", "query_task"):
+            moved = Inspect(
+                self.destination, callback=self.callback, app=self.app, pattern=self.pattern, matcher=self.matcher
+            )
+            with contextlib.suppress(OperationalError):  # Celery also leaves out workers that do not answer
+                replies.update(moved._request(command, **options) or {})
+        return replies or None
+
+
 class BothControl(BrokerControl):  # type: ignore[misc]
-    """Sends commands to Celery's workers. It also revokes tasks that have moved."""
+    """Sends commands to Celery's workers, and revokes in both systems. The broker is first, so that it never waits for Windrow."""
 
-    def revoke(self, task_id: Any, *args: Any, **options: Any) -> Any:
-        Control(app=self.app).revoke(task_id, terminate=options.get("terminate", False))
-        return super().revoke(task_id, *args, **options)
+    @property
+    def inspect(self) -> Any:
+        return self.app.subclass_with_self(BothInspect, reverse="control.inspect")
 
-    def revoke_by_stamped_headers(self, headers: dict[str, Any], *args: Any, **options: Any) -> Any:
-        Control(app=self.app).revoke_by_stamped_headers(headers, terminate=options.get("terminate", False))
-        return super().revoke_by_stamped_headers(headers, *args, **options)
+    def revoke(self, task_id: Any, destination: Any = None, terminate: bool = False, *args: Any, **options: Any) -> Any:
+        try:
+            return super().revoke(task_id, destination, terminate, *args, **options)
+        finally:
+            others = [id for id in listed(task_id) if id not in _sent_to_broker]
+            Control(app=self.app).revoke(others, terminate=terminate)
+
+    def revoke_by_stamped_headers(
+        self, headers: Any, destination: Any = None, terminate: bool = False, *args: Any, **options: Any
+    ) -> Any:
+        try:
+            return super().revoke_by_stamped_headers(headers, destination, terminate, *args, **options)
+        finally:
+            Control(app=self.app).revoke_by_stamped_headers(headers, terminate=terminate)
+
+
+def prepare_beat(sender: Any, **_: Any) -> None:
+    """Keeps Celery's beat from repeating Windrow's schedules, and from waiting for Windrow while its other entries are due."""
+    from celery.beat import Scheduler
+
+    migration = _migration.of(sender.app)
+    if migration.moves_beat:  # Celery would only log an Exception
+        raise SystemExit(
+            "windrow_beat is set, so Windrow runs the periodic tasks: do not start beat, or they run twice"
+        )
+    scheduler = sender.scheduler
+    kind = type(scheduler)
+    sends_as_usual = kind.apply_entry is Scheduler.apply_entry and kind.apply_async is Scheduler.apply_async
+    if not (migration.is_partial and sends_as_usual):
+        return
+    stateless = Scheduler(sender.app, lazy=True)  # the real one would write its store from the other thread
+
+    def apply_entry(entry: Any, producer: Any = None) -> None:
+        if migration.stays(entry.task):
+            kind.apply_entry(scheduler, entry, producer)
+        else:
+            scheduler._tasks_since_sync += 1
+            threading.Thread(target=stateless.apply_entry, args=(entry,)).start()
+
+    scheduler.apply_entry = apply_entry

@@ -10,7 +10,7 @@ from celery import states
 from celery.app import control
 
 from .._tasks import _client
-from . import _hooks, _message, _options, _server, _store
+from . import _hooks, _message, _migration, _options, _server, _store
 from ._backend import id_of
 from ._inspect import Inspect
 from ._plan import ENDED
@@ -32,13 +32,16 @@ class Control(control.Control):  # type: ignore[misc]
 
     @property
     def inspect(self) -> Any:
+        _migration.check_reach(
+            self.app, "this task inspects workers, and would miss another task that runs in Celery's"
+        )
         return self.app.subclass_with_self(Inspect, reverse="control.inspect")
 
     def revoke(
         self, task_id: Any, destination: Any = None, terminate: bool = False, signal: Any = None, **options: Any
     ) -> Any:
         """Revokes tasks. Those that have ended are left as they are."""
-        ids = _listed(task_id)
+        ids = listed(task_id)
         for id in ids:
             self._revoke(id, terminate)
         return self._reply(f"tasks {set(ids)} flagged as revoked", **options)
@@ -46,6 +49,8 @@ class Control(control.Control):  # type: ignore[misc]
     def _revoke(self, id: str, terminate: bool) -> None:
         app = self.app
         task = _server.task(app, id)
+        if "id" not in task:
+            _migration.check_unknown(app, "revokes", id)
         if (
             "id" not in task or task["state"] == "skipped"
         ):  # it can be sent later, as a step of a chain or a replacement
@@ -81,10 +86,11 @@ class Control(control.Control):  # type: ignore[misc]
         **options: Any,
     ) -> Any:
         """Revokes the tasks that have one of these stamps. Tasks that are submitted later are not affected."""
+        _migration.check_reach(self.app, "this task revokes by stamps, which another task in Celery's workers may have")
         if isinstance(headers, list):
             headers = dict(header.split("=", 1) for header in headers)
         for name, stamps in headers.items():
-            for stamp in _listed(stamps):
+            for stamp in listed(stamps):
                 for label, value in _options.labels(
                     {name: [stamp, stamp]}
                 ).items():  # as the first value, or a further one
@@ -110,15 +116,15 @@ class Control(control.Control):  # type: ignore[misc]
 
     def _reply(self, text: str, reply: bool = False, **options: Any) -> Any:
         """Returns the answer of each worker, if the caller asks for it."""
-        return [{worker: {"ok": text}} for worker in self.inspect().ping() or {}] if reply else None
+        return [{worker: {"ok": text}} for worker in Inspect(app=self.app).ping() or {}] if reply else None
 
     def ping(self, destination: Any = None, timeout: float = 1.0, **options: Any) -> list[dict[str, Any]]:
-        workers = _listed(destination) if destination else None
+        workers = listed(destination) if destination else None
         return [{name: reply} for name, reply in (self.inspect(destination=workers).ping() or {}).items()]
 
     def broadcast(self, command: str, *args: Any, **options: Any) -> NoReturn:
         raise NotImplementedError(f"control {command} does not exist in Windrow: see `windrow cluster worker --help`")
 
 
-def _listed(value: Any) -> list[Any]:
+def listed(value: Any) -> list[Any]:
     return list(value) if isinstance(value, (list, tuple, set)) else [value]

@@ -7,7 +7,7 @@ from typing import Any
 
 from celery.app import control
 
-from . import _names, _server
+from . import _names, _options, _server
 from ._backend import arguments_of, id_of, name_of, queue_of
 
 _MAX_TASKS = 1000  # tasks in an answer
@@ -96,7 +96,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
             "delivery_info": {
                 "exchange": "",
                 "routing_key": queue_of(self.app, task),
-                "priority": task["priority"],
+                "priority": _options.priority(self.app, task["priority"]),
                 "redelivered": task.get("delivery", 0) > task.get("attempt", 0),
             },
             "worker_pid": None,

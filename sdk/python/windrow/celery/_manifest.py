@@ -8,6 +8,7 @@ import inspect
 import json
 import os
 import re
+from collections.abc import Iterator
 from typing import Any
 
 import celery
@@ -23,7 +24,7 @@ from .._standins import _sentry
 from .._tasks._task import capabilities
 from .._traceback import position
 from ..django import _databases
-from . import _beat, _beside, _failure, _hooks, _names, _options, _server, _values
+from . import _beat, _failure, _hooks, _migration, _names, _options, _server, _values
 from ._plan import BEAT, BUILT_IN, ENDED, Plan
 
 _HOST = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.:-]{0,127}")
@@ -54,7 +55,7 @@ def left_out(app: Any) -> list[str]:
     faults = [
         f"{where(task)}: {problem}"
         for task in own(app)
-        if (problem := fault(app, task)) and not _beside.stays(app, task.name)
+        if (problem := fault(app, task)) and not _migration.of(app).stays(task.name)
     ]
     faults += filter(None, (entry_fault(app, name, given) for name, given in _entries(app)))
     return [f"left out: {text}" for text in faults]
@@ -138,8 +139,8 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
     }
     if (name := queue(app, task)) not in ("", app.conf.task_default_queue):
         defaults["queue"] = _names.queue(name, app.conf.task_default_queue)
-    if task.priority is not None:
-        defaults["priority"] = _options.priority(task.priority)
+    if task.priority is not None or _migration.of(app).zero_is_first:  # Redis gives 0 to a task without one
+        defaults["priority"] = _options.priority(app, task.priority or 0)
     if not app.conf.worker_disable_rate_limits and (limit := _rate(task.rate_limit)):
         defaults["rate_limit"] = limit
     if task.throws:
@@ -227,14 +228,14 @@ def _listed(value: Any) -> Any:
 
 
 def schedules(app: Any) -> list[dict[str, Any]]:
-    """Returns the entries of beat_schedule. Celery's beat sends them while some tasks still use the broker."""
+    """Returns the entries of beat_schedule. Celery's beat sends them until the project sets windrow_beat."""
     return [
         entry(app, name, given) for name, given in _entries(app) if not entry_fault(app, name, given)
     ] + _own_schedules(app)
 
 
 def _entries(app: Any) -> list[tuple[str, Any]]:
-    if _beside.is_used(app) or _beat.database_scheduler(app):  # the latter writes them to the database
+    if not _migration.of(app).moves_beat or _beat.database_scheduler(app):  # the latter writes them to the database
         return []
     return [(str(name), given) for name, given in (app.conf.beat_schedule or {}).items()]
 
@@ -255,7 +256,7 @@ def _own_schedules(app: Any) -> list[dict[str, Any]]:
     if _beat.database_scheduler(app):
         call = {"task": f".{BEAT}", "priority": 9, "result_ttl": "10m"}
         return [{"name": _beat_name(app), "every": _beat.interval(app), "overlap": "buffer", **call}]
-    expires = app.conf.result_expires and not _beside.is_used(app)
+    expires = app.conf.result_expires and _migration.of(app).moves_beat
     if expires and not app.backend.supports_autoexpire and "celery.backend_cleanup" not in app.conf.beat_schedule:
         name = _names.schedule(f"celery.backend_cleanup.{app.main}")
         return [{"name": name, "cron": "0 4 * * *", "timezone": str(app.timezone), "task": ".celery.backend_cleanup"}]
@@ -268,27 +269,41 @@ def _beat_name(app: Any) -> str:
 
 def warnings(app: Any) -> list[str]:
     """Returns what the upload has assumed about beat, the classes of workers and beat that have no effect, and what hooks miss."""
-    found = []
+    found = list(_migration_warnings(app))
     scheduler, is_usual = _beat.database_scheduler(app), "celery.beat" in str(app.conf.beat_scheduler)
     if scheduler and is_usual and app.conf.get("windrow_database_beat") is None:
         found.append(
             f"django_celery_beat is installed, so the schedule {_beat_name(app)} runs the periodic tasks in Django's admin. If your beat"
             " does not use its scheduler, set app.conf.windrow_database_beat = False"
         )
-    if not (scheduler or is_usual or _beside.is_used(app) or app.conf.get("windrow_database_beat") is False):
+    if _migration.of(app).moves_beat and not (scheduler or is_usual or app.conf.get("windrow_database_beat") is False):
         found.append(f"the scheduler {app.conf.beat_scheduler} is not used: only the entries of beat_schedule run")
     for name, usual in (("Request", "celery.worker.request:Request"), ("Strategy", "celery.worker.strategy:default")):
         if task := next(
-            (task for task in own(app) if getattr(task, name) != usual and not _beside.stays(app, task.name)), None
+            (task for task in own(app) if getattr(task, name) != usual and not _migration.of(app).stays(task.name)),
+            None,
         ):
             found.append(
                 f"{where(task)}: the class in {name} is not used: use the methods of the task, such as on_failure"
             )
-    if any(task.name in _hooks.step_by_step and not _beside.stays(app, task.name) for task in own(app)):
+    if any(task.name in _hooks.step_by_step and not _migration.of(app).stays(task.name) for task in own(app)):
         found.append(
             "the project has hooks, so its chords, signals and result backend miss a revoke by `windrow` or the web UI: use app.control.revoke"
         )
     return found
+
+
+def _migration_warnings(app: Any) -> Iterator[str]:
+    migration = _migration.of(app)
+    if migration.lacks_list:
+        yield _migration.missing_list(app)
+    if not migration.moves_beat and (app.conf.beat_schedule or _beat.has_database_entries()):
+        setting = _migration.advice(app, "windrow_beat", "True")
+        yield f"the periodic tasks stay with Celery's beat. To let Windrow run them, stop beat, set {setting} and push again"
+    is_order_known = migration.broker or app.conf.get("windrow_priority_zero_first") is not None
+    if not is_order_known and any(task.priority is not None for task in own(app)):
+        setting = _migration.advice(app, "windrow_priority_zero_first", "True")
+        yield f"the settings name no broker, so priority 9 runs first. If your priorities were written for Redis, set {setting}"
 
 
 def entry(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:

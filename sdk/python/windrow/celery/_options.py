@@ -8,7 +8,7 @@ from typing import Any
 from celery.canvas import maybe_signature
 from celery.utils.time import maybe_iso8601
 
-from . import _names
+from . import _migration, _names
 from ._values import NeedsMessage
 
 PROPERTIES = ("app_id", "message_id", "user_id")
@@ -95,7 +95,7 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
         options["eta"] = start.isoformat()
     found.update(limits(options.get("time_limit"), options.get("soft_time_limit")))
     if "priority" in options:
-        found["priority"] = priority(options["priority"])
+        found["priority"] = priority(app, options["priority"])
     if options.get("ignore_result"):
         found["ignore_result"] = True
     if options.get("shadow"):
@@ -107,8 +107,10 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
     return found
 
 
-def priority(value: Any) -> int:
-    return max(min(int(value), 9), 0)
+def priority(app: Any, value: Any) -> int:
+    """Converts a priority from the order of the project's broker to Windrow's, in which 9 is first, or back."""
+    level = max(min(int(value), 9), 0)
+    return 9 - level if _migration.of(app).zero_is_first else level
 
 
 def display_name(text: str) -> str:

@@ -12,7 +12,7 @@ import types
 from typing import Any
 
 import kombu
-from celery import canvas
+from celery import canvas, signals
 from celery.app import backends
 from celery.app.base import Celery
 from celery.app.control import Control
@@ -22,9 +22,21 @@ from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
 from .._tasks import _host
-from . import _attempt, _beside, _callbacks, _children, _control, _hooks, _message, _options, _server, _values
+from . import (
+    _attempt,
+    _beside,
+    _callbacks,
+    _children,
+    _control,
+    _hooks,
+    _message,
+    _migration,
+    _options,
+    _server,
+    _values,
+)
 from ._backend import Backend
-from ._plan import Part, Plan, first_calls, result_of, with_arguments, with_options
+from ._plan import BUILT_IN, Part, Plan, first_calls, result_of, with_arguments, with_options
 from ._recorder import Recorder
 from ._values import NeedsMessage
 
@@ -102,7 +114,9 @@ def _send_task(original: Any) -> Any:
         is_valid = isinstance(args or (), (list, tuple)) and isinstance(kwargs or {}, dict)
         call = canvas.Signature(name, args if is_valid else (), kwargs if is_valid else {}, options, app=app)
         if not attempt and not _beside.has_moved(app, call, options):
-            return original(app, name, args, kwargs, **options)
+            return _beside.broker_result(original(app, name, args, kwargs, **options))
+        if attempt:
+            _beside.check_start(app, call, options)
         is_own = attempt and options.get("task_id") == attempt.id
         if is_valid and not (is_wrapped or is_own or any(map(options.get, _beside.PARTS))):
             with contextlib.suppress(NeedsMessage):
@@ -128,9 +142,11 @@ def _apply_async(original: Any) -> Any:
         app = self.app
         if app.conf.task_always_eager or _beside.way.get():
             return original(self, args, kwargs, **options)
+        if _attempt.current and _migration.of(app).is_partial:
+            _beside.check_start(app, _whole(self, args, kwargs, options), options)
         if (
             not _attempt.current
-            and _beside.is_used(app)
+            and _migration.of(app).uses_broker
             and not _beside.has_moved(app, _whole(self, args, kwargs, options), options)
         ):
             return _on_way(_beside.BROKER, original, self, args, kwargs, **options)
@@ -169,6 +185,9 @@ def _on_replace(original: Any) -> Any:
         attempt = _attempt.current
         if self.request.is_eager or not attempt:
             return original(self, signature)
+        if _migration.of(self.app).is_partial:
+            own = (name for name in _beside.task_names(self.app, signature) if name not in BUILT_IN)
+            _migration.check_start(self.app, own)
         with contextlib.suppress(NeedsMessage):
             plan, part = _plan(self.app, signature, True, replaces=True)
             if plan.tasks + plan.groups > _MAX_REPLACEMENT:
@@ -204,7 +223,7 @@ def _connection_for_write(original: Any) -> Any:
     """Returns a replacement for Celery.connection_for_write. Celery asks for the broker even if it sends nothing there."""
 
     def connection_for_write(app: Any, url: str | None = None, **options: Any) -> Any:
-        if url or (_beside.is_used(app) and not _attempt.current):
+        if url or (_migration.of(app).uses_broker and not _attempt.current):
             return original(app, url, **options)
         return kombu.Connection(transport=_message.Transport)
 
@@ -216,14 +235,14 @@ def backend(app: Any, url: str | None = None) -> Any:
     is_kept = _hooks.keeps_backend(app)
     if not is_kept and _attempt.current:
         return Recorder(app=app)
-    if not is_kept and not _beside.is_used(app):
+    if not is_kept and not _migration.of(app).uses_broker:
         return Backend(app=app)
     kind, url = backends.by_url(app.conf.result_backend, app.loader)
     return kind(app=app, url=url) if is_kept else _beside.backend(app, kind(app=app, url=url))
 
 
 def _get_control(self: Any) -> Any:
-    if _attempt.current or not _beside.is_used(self):
+    if _attempt.current or not _migration.of(self).uses_broker:
         return _control.Control(app=self)
     if "windrow_control" not in self.__dict__:  # a worker keeps state in it
         self.windrow_control = _beside.BothControl(app=self)
@@ -246,6 +265,8 @@ def install() -> None:
     Celery.control = property(_get_control)
     Task.on_replace = _on_replace(Task.on_replace)
     AsyncResult.children = _with_children(AsyncResult.children)
+    if sys.platform != "wasi":
+        signals.beat_init.connect(_beside.prepare_beat)
     for kind in _CANVASES:
         kind.apply_async = _apply_async(kind.apply_async)
 

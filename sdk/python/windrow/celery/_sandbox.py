@@ -29,10 +29,10 @@ from . import (
     _attempt,
     _background,
     _beat,
-    _beside,
     _hooks,
     _leftovers,
     _manifest,
+    _migration,
     _models,
     _patch,
     _shortcuts,
@@ -146,7 +146,7 @@ def manifest() -> dict[str, Any]:
     found["tasks"] = [*found["tasks"], *_manifest.tasks(_app)]
     if schedules := _manifest.schedules(_app):
         found["schedules"] = [*found.get("schedules", []), *schedules]
-    moved = [_manifest.function(task) for task in _manifest.own(_app) if not _beside.stays(_app, task.name)]
+    moved = [_manifest.function(task) for task in _manifest.own(_app) if not _migration.of(_app).stays(task.name)]
     own = [*_manifest.left_out(_app), *_databases.faults, *warnings(), *found.get("warnings", ())]
     found["warnings"] = _warnings.limited([*own, *_warnings.warnings(moved, _files.faults)])
     return {name: value for name, value in found.items() if value}

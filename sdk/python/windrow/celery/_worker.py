@@ -148,7 +148,7 @@ class Worker:
             "is_eager": False,
             "delivery_info": {
                 **(headers.get("delivery_info") or {"exchange": "", "routing_key": self._queues.get(queue, queue)}),
-                "priority": call.get("priority", 5),  # missing for the default
+                "priority": _options.priority(self.app, call.get("priority", 5)),  # missing for the default
                 "redelivered": bool(call.get("redelivered") or call.get("rejected")),
             },
         }

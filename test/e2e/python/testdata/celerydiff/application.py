@@ -117,6 +117,7 @@ class Recorded(Task):
 
 url = f"redis://:{PASSWORD}@127.0.0.1:{REDIS[1]}/0"
 app = Celery("diff", broker=url, include=["cases"])
+app.conf.update(windrow_tasks=["*"], windrow_beat=True)
 app.conf.update({"result_backend": url, "windrow_connections": ["redis"], **SETTINGS[VARIANT]})
 
 

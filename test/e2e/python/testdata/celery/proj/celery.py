@@ -4,6 +4,7 @@ from celery import Celery
 from celery.schedules import crontab
 
 app = Celery("proj", broker="redis://redis/0", backend="redis://redis/1", include=["proj.tasks"])
+app.conf.update(windrow_tasks=["*"], windrow_beat=True)
 app.conf.task_routes = {"proj.tasks.send_*": {"queue": "mail"}}
 app.conf.beat_schedule = {
     "every morning": {
