@@ -104,6 +104,7 @@ func (m *memory) grown() {
 // Free implements experimental.LinearMemory.
 func (m *memory) Free() { m.clear() }
 
+// noMemory is the linear memory that Allocate returns while the real one is in use.
 type noMemory struct{ m *memory }
 
 func (r noMemory) Reallocate(uint64) []byte {
