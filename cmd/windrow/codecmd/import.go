@@ -345,6 +345,9 @@ func (r *projectReport) connections() (lines []string) {
 		if name == "aws" { // for Django's storages and mail
 			address = "--type aws --login ACCESS_KEY --ask-password"
 		}
+		if net.ParseIP(name) != nil || strings.Contains(name, ".") { // a host, for which any name will do
+			name, address = "NAME", "SCHEME://"+name+":PORT"
+		}
 		lines = append(lines, "windrow connection put "+name+" "+address)
 	}
 	return lines

@@ -3,91 +3,161 @@ package project
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
-// airflowSetup is what the Dockerfile and the Compose file of a project say about its installation of Airflow.
+// airflowSetup is what the Compose file, the Dockerfile and airflow.cfg of a project say about its installation of Airflow.
 type airflowSetup struct {
-	version  string   // such as "2.9.1" or "2"; "" if unknown
+	version  string   // of the image, such as "2.9.1" or "2"; "" if unknown
 	home     string   // "" if unknown
 	packages []string // requirements
-	// settings has those of resultSettings, by the names of their environment variables.
-	settings map[string]string
+	env      map[string]variable
+	mounts   map[string]string // see container
 }
 
 var (
 	// airflowImage matches the version in the name of Airflow's image.
 	airflowImage = regexp.MustCompile(`/airflow:(?:slim-)?(\d+(?:\.\d+)+)`)
 	// astroImage matches the image of Astronomer. Its names for Airflow 3 start with that version.
-	astroImage = regexp.MustCompile(`astronomer/astro-runtime:\d|/runtime:(3)\.\d+-`)
-	// extraPackages matches the arguments of pip in a Dockerfile, and those that Airflow's image installs when it starts.
-	extraPackages = regexp.MustCompile(`\bpip3? install ([^&;|\n]*)|_PIP_ADDITIONAL_REQUIREMENTS *[:=] *(?:"?\$\{\w+:-)?([^}\n]*)`)
+	astroImage = regexp.MustCompile(`astronomer/astro-runtime:\d|/runtime:(3\.\d+)-`)
 	// plainRequirement matches an argument of pip that is a package, with extras and versions.
 	plainRequirement = regexp.MustCompile(`^[A-Za-z][\w-]*(?:\[[\w,.-]*\])?(?:[<>=!~]=?[\w.*,<>=!~]+)?$`)
-	// resultSettings matches the settings that change dates or results, as an environment variable or in airflow.cfg.
-	resultSettings = regexp.MustCompile(`(?im)(?:^|AIRFLOW__[a-z]+__)(?:(default_timezone|default_task_retries|dag_run_conf_overrides_params)|` +
-		`(catchup_by_default|create_(?:cron|delta)_data_intervals))["']? *[:= ] *["']?(?:\$\{\w+:-)?([\w/+-]+)`)
-	// comment matches a comment in such a file, and the end of a line that continues.
-	comment = regexp.MustCompile(`(?m)(?:^|[ \t])#.*|\\\r?\n`)
 )
 
-// setupFiles returns the Dockerfiles and Compose files of a folder.
+// setupFiles returns the Compose files and Dockerfiles of a folder. Earlier ones override later ones.
 func setupFiles(dir string) (files []string) {
-	for _, pattern := range []string{"Dockerfile", "*compose.y*ml", "docker/Dockerfile", "docker/*compose.y*ml", "*/airflow/Dockerfile"} {
+	for _, pattern := range []string{"*compose.override.y*ml", "*compose.y*ml", "docker/*compose.y*ml", "Dockerfile", "docker/Dockerfile", "*/airflow/Dockerfile"} {
 		found, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // a folder whose name is no valid pattern has none
 		files = append(files, found...)
 	}
 	return files
 }
 
-// readSettings adds the settings in a text that no earlier one has.
-func (s *airflowSetup) readSettings(text string) {
-	for _, m := range resultSettings.FindAllStringSubmatch(text, -1) {
-		name := "AIRFLOW__CORE__" + strings.ToUpper(m[1])
-		if m[1] == "" {
-			name = "AIRFLOW__SCHEDULER__" + strings.ToUpper(m[2])
+// readAirflowSetup reads the files of some folders that describe the container in which Airflow runs tasks.
+func readAirflowSetup(dirs []string, note func(string)) (airflowSetup, error) {
+	s := airflowSetup{env: map[string]variable{}, mounts: map[string]string{}}
+	var files, configs []string
+	for i, dir := range dirs {
+		if !slices.Contains(dirs[:i], dir) {
+			files = append(files, setupFiles(dir)...)
+			configs = append(configs, filepath.Join(dir, "airflow.cfg"), filepath.Join(dir, "config", "airflow.cfg"))
 		}
-		if s.settings == nil {
-			s.settings = map[string]string{}
+	}
+	for _, file := range files {
+		c, err := readWorker(file)
+		if err != nil {
+			return s, fmt.Errorf("%s: %w", file, err)
 		}
-		s.settings[name] = cmp.Or(s.settings[name], m[3])
+		if c.inherits {
+			note(fmt.Sprintf("%s: the variables that %s gets through extends are not read: set them in [tool.windrow.env]", file, c.name))
+		}
+		s.add(&c)
+	}
+	for _, file := range configs {
+		if text, err := readSmall(file); err == nil { // most projects have none
+			env, err := parseAirflowConfig(text)
+			if err != nil {
+				return s, fmt.Errorf("%s: %w", file, err)
+			}
+			note(file + ": only the settings that change the behavior of DAGs are used. If your code reads others, set them in [tool.windrow.env]")
+			s.add(&container{env: env})
+		}
+	}
+	s.home = cmp.Or(s.env["AIRFLOW_HOME"].value, s.home)
+	if !path.IsAbs(s.home) || s.home == "/app" { // the sandbox has its packages there
+		s.home = ""
+	}
+	return s, nil
+}
+
+// readWorker returns the container of a file in which Airflow runs tasks. It is empty if the file has none.
+func readWorker(file string) (container, error) {
+	text, err := readSmall(file)
+	if err != nil {
+		return container{}, err
+	}
+	var all []container
+	if filepath.Base(file) == "Dockerfile" {
+		all = append(all, parseDockerfile(text, map[string]string{"AIRFLOW_HOME": airflowHomes[0]}))
+	} else {
+		all, err = parseCompose(text, filepath.Dir(file))
+	}
+	all = slices.DeleteFunc(all, func(c container) bool { return !c.runsAirflow() })
+	for _, role := range []string{"worker", "scheduler", ""} {
+		if i := slices.IndexFunc(all, func(c container) bool { return strings.Contains(c.name, role) }); i >= 0 {
+			return all[i], nil
+		}
+	}
+	return container{}, err
+}
+
+func (c *container) runsAirflow() bool {
+	for name := range c.env { // order: any will do
+		if strings.HasPrefix(name, settingPrefix) {
+			return true
+		}
+	}
+	return strings.Contains(cmp.Or(c.image, c.name), "airflow") || astroImage.MatchString(c.image)
+}
+
+// add adds what no earlier file has set.
+func (s *airflowSetup) add(c *container) {
+	if m := airflowImage.FindStringSubmatch(c.image); m != nil {
+		s.version = cmp.Or(s.version, m[1])
+	} else if m := astroImage.FindStringSubmatch(c.image); m != nil {
+		s.version, s.home = cmp.Or(s.version, m[1], "2"), "/usr/local/airflow"
+	}
+	const atStart = "_PIP_ADDITIONAL_REQUIREMENTS" // the image installs them when it starts
+	for _, word := range slices.Concat(c.packages, strings.Fields(c.env[atStart].value)) {
+		word = strings.Trim(word, `"'`)
+		if plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
+			s.packages = append(s.packages, word)
+		}
+	}
+	for name, v := range c.env { // order: each is set alone
+		if _, isSet := s.env[name]; !isSet && name != atStart {
+			s.env[name] = v
+		}
+	}
+	for place, dir := range c.mounts { // order: each is set alone
+		s.mounts[place] = cmp.Or(s.mounts[place], dir)
 	}
 }
 
-// readAirflowSetup reads those files of some folders that name an image of Airflow, and airflow.cfg.
-func readAirflowSetup(dirs []string) (s airflowSetup) {
-	for _, dir := range dirs {
-		for _, file := range setupFiles(dir) {
-			b, _ := readSmall(file) // without it, the defaults apply
-			text := comment.ReplaceAllString(string(b), " ")
-			if m := airflowImage.FindStringSubmatch(text); m != nil {
-				s.version = cmp.Or(s.version, m[1])
-			} else if m := astroImage.FindStringSubmatch(text); m != nil {
-				s.version, s.home = cmp.Or(s.version, m[1], "2"), "/usr/local/airflow"
-			} else if !strings.Contains(text, "AIRFLOW__") {
-				continue
-			}
-			s.readSettings(text)
-			for _, m := range extraPackages.FindAllStringSubmatch(text, -1) {
-				for word := range strings.FieldsSeq(m[1] + m[2]) {
-					word = strings.Trim(word, `"'`)
-					if plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
-						s.packages = append(s.packages, word)
-					}
-				}
-			}
+// pinImage limits pandas to the major version of the project's image, because pandas 3 gives other results without an error.
+// It names the other packages that the code takes from the image.
+func (s *airflowSetup) pinImage(req *requirements, code *dagCode, note func(string)) {
+	if s.version == "" {
+		return
+	}
+	lowest := map[string]string{}
+	for _, line := range slices.Concat(req.lines, req.limits) {
+		if m := lowestVersion.FindStringSubmatch(line); m != nil {
+			lowest[sourceName(nameOf(line))] = m[2]
 		}
 	}
-	for _, dir := range dirs {
-		for _, name := range []string{"airflow.cfg", "config/airflow.cfg"} {
-			b, _ := readSmall(filepath.Join(dir, filepath.FromSlash(name))) // most projects have none
-			s.readSettings(string(b))
+	predatesPandas3 := wheel.CompareVersions(s.version, "3.2") < 0
+	if predatesPandas3 && wheel.CompareVersions(cmp.Or(lowest["pandas"], "0"), "3") < 0 {
+		req.limits = append(req.limits, "pandas<3")
+		lowest["pandas"] = "2"
+	}
+	var newer []string
+	for _, name := range code.fromImage() {
+		if lowest[name] == "" {
+			newer = append(newer, name)
 		}
 	}
-	return s
+	if len(newer) > 0 {
+		note(fmt.Sprintf("tasks run on Python 3.14 with the newest versions of these packages, not with those in the image of Airflow %s: %s. "+
+			"To keep a version, add it to your requirements", s.version, strings.Join(slices.Compact(newer), ", ")))
+	}
 }
 
 // installers lists packages that images install only to install others.

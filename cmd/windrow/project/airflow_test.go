@@ -1,11 +1,11 @@
 package project
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -117,26 +117,126 @@ func TestRequiredAirflow_findsTheVersion(t *testing.T) {
 	}
 }
 
+// readSetup returns the setup of a project with these files.
+func readSetup(t *testing.T, files map[string]string) (s airflowSetup, dir string) {
+	t.Helper()
+	dir = write(t, files)
+	s, err := readAirflowSetup([]string{dir}, func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, dir
+}
+
 func TestReadAirflowSetup_readsImages(t *testing.T) {
-	for _, x := range []struct {
-		file, text string
-		want       airflowSetup
-	}{
-		{"Dockerfile", "# apache/airflow:1.10.1\nFROM apache/airflow:slim-2.9.0-python3.9\nRUN pip install -U pip 'tea>=2' \\\n cup -r r.txt && echo no",
-			airflowSetup{version: "2.9.0", packages: []string{"tea>=2", "cup"}}},
-		{"docker-compose.yaml", "image: ${NAME:-apache/airflow:3.1.0}\n_PIP_ADDITIONAL_REQUIREMENTS: ${_PIP_ADDITIONAL_REQUIREMENTS:- tea}",
-			airflowSetup{version: "3.1.0", packages: []string{"tea"}}},
-		{"Dockerfile", "FROM example.com/astronomer/astro-runtime:12.1.1", airflowSetup{version: "2", home: "/usr/local/airflow"}},
-		{"compose.yml", "AIRFLOW__CORE__DEFAULT_TIMEZONE: 'Asia/Seoul'\n- AIRFLOW__SCHEDULER__CATCHUP_BY_DEFAULT=${X:-false}\nAIRFLOW__CORE__FERNET_KEY: a",
-			airflowSetup{settings: map[string]string{"AIRFLOW__CORE__DEFAULT_TIMEZONE": "Asia/Seoul", "AIRFLOW__SCHEDULER__CATCHUP_BY_DEFAULT": "false"}}},
-		{"airflow.cfg", "[core]\n# default_timezone = utc\ndefault_timezone = Europe/Berlin\ndefault_task_retries =\n",
-			airflowSetup{settings: map[string]string{"AIRFLOW__CORE__DEFAULT_TIMEZONE": "Europe/Berlin"}}},
-		{"Dockerfile", "FROM python\nRUN pip install tea", airflowSetup{}},
+	for _, x := range []struct{ file, text, want string }{
+		{"Dockerfile", "# apache/airflow:1.10.1\nFROM apache/airflow:slim-2.9.0-python3.9\nRUN pip install -U pip 'tea>=2' \\\n # why\n cup -r r.txt && echo no",
+			"2.9.0  [tea>=2 cup]"},
+		{"Dockerfile", "ARG V=2.8.1\nFROM --platform=x apache/airflow:${V} AS base\nFROM node\nRUN pip install no\nFROM base\nENV AIRFLOW_HOME /srv", "2.8.1 /srv []"},
+		{"docker-compose.yaml", "services:\n a:\n  image: ${NAME:-apache/airflow:3.1.0}\n  environment:\n  - _PIP_ADDITIONAL_REQUIREMENTS=${MORE:- tea}", "3.1.0  [tea]"},
+		{"Dockerfile", "FROM example.com/astronomer/astro-runtime:12.1.1", "2 /usr/local/airflow []"},
+		{"Dockerfile", "FROM python\nRUN pip install tea", "  []"},
 	} {
-		if got := readAirflowSetup([]string{write(t, map[string]string{x.file: x.text})}); !reflect.DeepEqual(got, x.want) {
-			t.Errorf("%s: got %+v, want %+v", x.text, got, x.want)
+		s, _ := readSetup(t, map[string]string{x.file: x.text})
+		if got := fmt.Sprintf("%s %s %v", s.version, s.home, s.packages); got != x.want {
+			t.Errorf("%s: got %q, want %q", x.text, got, x.want)
 		}
 	}
+}
+
+const composeFile = `
+x-common: &common
+  image: apache/airflow:2.9.2
+  env_file: [.env, absent.env]
+  volumes: ["${PROJECT:-.}/lib/shared:/opt/airflow/helpers:ro", "../..:/opt/airflow/outside"]
+  environment: &env
+    AIRFLOW__CORE__MAX_ACTIVE_RUNS_PER_DAG: 1
+    AIRFLOW__CORE__FERNET_KEY: hidden
+    AIRFLOW_VAR_TARGET_SCHEMA: live
+    AIRFLOW_CONN_DB: hidden
+    WAREHOUSE: postgres://ann:hidden@db/shop
+    OPTIONS: '{"password": "hidden"}'
+    REGION: ${ZONE:-eu}
+    PRICE: $$1.10\n
+    EMPTY: ""
+    OWNER: ${USER}
+    PASSED:
+    CHOSEN: a
+    PYTHONPATH: /opt/airflow/helpers:/opt/airflow/outside
+services:
+  db: {image: postgres, environment: {OTHER: a}}
+  init: *common
+  worker:
+    <<: *common
+    environment:
+      <<: *env
+      STAGE: ${STAGE:-production}
+`
+
+func TestAirflowSetup_takesOrNamesEachVariable(t *testing.T) {
+	s, _ := readSetup(t, map[string]string{"compose.yml": composeFile, ".env": "ZONE=hidden",
+		"Dockerfile":  "FROM apache/airflow:2.9.2\nENV STAGE=test DATA=\"$AIRFLOW_HOME/my data\"",
+		"airflow.cfg": "[core]\n# default_timezone = utc\ndefault_timezone = Europe/Berlin\ndefault_task_retries =\nxcom_backend = airflow.models.xcom.BaseXCom"})
+	notes := ""
+	got, err := s.environment(map[string]any{"CHOSEN": "b"}, func(line string) { notes += line })
+	want := map[string]string{"AIRFLOW__CORE__MAX_ACTIVE_RUNS_PER_DAG": "1", "AIRFLOW__CORE__DEFAULT_TIMEZONE": "Europe/Berlin", "AIRFLOW_VAR_TARGET_SCHEMA": "live",
+		"STAGE": "production", "PRICE": `$1.10\n`, "EMPTY": "", "DATA": "/opt/airflow/my data", "PYTHONPATH": "/opt/airflow/helpers:/opt/airflow/outside"}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %q, %v", got, err)
+	}
+	for name := range strings.FieldsSeq("AIRFLOW__CORE__FERNET_KEY AIRFLOW_CONN_DB WAREHOUSE OPTIONS REGION ZONE OWNER PASSED absent.env") {
+		if !strings.Contains(notes, name) || strings.Contains(notes, "hidden") {
+			t.Errorf("the notes must name %s, but no value: %s", name, notes)
+		}
+	}
+}
+
+func TestAirflowSetup_refusesPickledXComs(t *testing.T) {
+	const name = "AIRFLOW__CORE__ENABLE_XCOM_PICKLING"
+	s, _ := readSetup(t, map[string]string{"compose.yml": "services: {a: {environment: {" + name + ": true}}}"})
+	if err := s.checkSettings(nil); err == nil || !strings.Contains(err.Error(), name) {
+		t.Errorf("got %v", err)
+	}
+	if err := s.checkSettings(map[string]any{name: ""}); err != nil {
+		t.Errorf("after following the advice: %v", err)
+	}
+}
+
+func TestDAGProject_addsItsOwnFoldersOnPythonPath(t *testing.T) {
+	s, dir := readSetup(t, map[string]string{"compose.yml": composeFile, "dags/a.py": dag, "lib/shared/load.py": ""})
+	p, _ := findDAGs(t, filepath.Join(dir, "dags"))
+	err := p.addImportPath(t.Context(), &s, dir, func(string) {})
+	if got := strings.Join(slices.Sorted(maps.Keys(p.files)), " "); err != nil || got != "dags/a.py helpers/load.py" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestAirflowSetup_imagePinsPandas(t *testing.T) {
+	for _, x := range []struct{ image, line, limit, named string }{
+		{"2.9.2", "pandas", "pandas<3", ": numpy."},
+		{"3.1.5", "pandas>=1.5", "pandas<3", ": numpy."},
+		{"2.9.2", "pandas>=3", "", ": numpy."},
+		{"3.3.2", "pandas", "", ": numpy, pandas."},
+		{"", "pandas", "", ""},
+	} {
+		req, note := requirements{lines: []string{x.line}}, ""
+		code := &dagCode{imported: map[string]bool{"pandas": true, "numpy": true}}
+		(&airflowSetup{version: x.image}).pinImage(&req, code, func(line string) { note = line })
+		if strings.Join(req.limits, " ") != x.limit || !strings.Contains(note, x.named) {
+			t.Errorf("%+v: got %q and the note %q", x, req.limits, note)
+		}
+	}
+}
+
+func FuzzContainer(f *testing.F) {
+	f.Add(composeFile)
+	f.Add("ARG A=1\nFROM b:${A:=2} AS c\nENV D=${A:0:1} E=$(f)\nRUN pip install <(g) ~/h")
+	dir := f.TempDir()
+	f.Fuzz(func(_ *testing.T, text string) {
+		parseDockerfile([]byte(text), map[string]string{})
+		_, _ = parseCompose([]byte(text), dir)
+		interpolate(text, nil)
+	})
 }
 
 func TestInstall_partialGivesUpWhatPreventsASolution(t *testing.T) {

@@ -47,13 +47,12 @@ var airflowState = []string{"logs", "airflow.db", "airflow.cfg", "airflow_settin
 
 // dagProject is a DAG folder with what belongs to it.
 type dagProject struct {
-	dags   string            // path of the DAG folder
-	home   string            // path of the folder around it, or dags if that is not a part of the project
-	folder string            // name of the DAG folder in the archive
-	files  map[string]string // paths by their names in AIRFLOW_HOME
-	texts  map[string][]byte // of the code, by path
-	// hasChosenPackages reports that pyproject.toml names the file with the requirements. Those in a Dockerfile then do not count.
-	hasChosenPackages bool
+	dags     string            // path of the DAG folder
+	home     string            // path of the folder around it, or dags if that is not a part of the project
+	folder   string            // name of the DAG folder in the archive
+	files    map[string]string // paths by their names in AIRFLOW_HOME
+	texts    map[string][]byte // of the code, by path
+	settings pyproject
 }
 
 // dagFolderContents returns a folder that is a DAG folder or contains one. c has its files.
@@ -68,12 +67,15 @@ func dagFolderContents(ctx context.Context, dir string, c *collector, o Options)
 		places = append(places, at)
 	}
 	root := places[max(0, slices.IndexFunc(places, func(at string) bool { return exists(at, pyprojectFile) }))]
+	if i := slices.IndexFunc(places, hasSettings); i >= 0 {
+		root = places[i]
+	}
 	req, err := dagRequirements(ctx, root, places)
 	if err != nil {
 		return nil, err
 	}
-	settings, _ := readPyproject(root) // dagRequirements has read it
-	p.hasChosenPackages, o.override = settings.Tool.Windrow.Requirements != "", settings.Tool.Windrow.Override
+	p.settings, _ = readPyproject(root) // dagRequirements has read it
+	o.override = p.settings.Tool.Windrow.Override
 	found, err := p.contents(ctx, req, places, o)
 	if err == nil {
 		found.root = root
@@ -106,6 +108,7 @@ func newDAGProject(dags string) *dagProject {
 // dagFileContents returns the files of a folder, of which only one is imported.
 func dagFileContents(ctx context.Context, dir, name string, files map[string]string, req requirements, o Options) (*contents, error) {
 	p := newDAGProject(dir)
+	p.settings, _ = readPyproject(dir) // addSettings reports the error
 	for name, file := range files {
 		p.files[path.Join(dagsName, name)] = file
 	}
@@ -118,9 +121,19 @@ func dagFileContents(ctx context.Context, dir, name string, files map[string]str
 
 // contents adds the packages. places lists the folders that can describe the project's installation of Airflow.
 func (p *dagProject) contents(ctx context.Context, req requirements, places []string, o Options) (*contents, error) {
-	setup := readAirflowSetup(places)
+	setup, err := readAirflowSetup(places, o.note)
+	if err != nil {
+		return nil, err
+	}
+	env, err := setup.environment(p.settings.Tool.Windrow.Env, o.note)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.addImportPath(ctx, &setup, repositoryOf(slices.Min(places)), o.note); err != nil {
+		return nil, err
+	}
 	version := cmp.Or(requiredAirflow(req), setup.version)
-	if !p.hasChosenPackages {
+	if p.settings.Tool.Windrow.Requirements == "" { // otherwise, the user has chosen the packages
 		for _, line := range setup.packages {
 			req.add(line)
 		}
@@ -128,17 +141,52 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home)}
 	code := p.code()
 	noteProviderPins(req, o.note)
-	c, err := pythonContents(ctx, dagFolder, p.files, code.complete(code.thaw(req, o.note)), places[0], o)
+	req = code.complete(code.thaw(req, o.note))
+	setup.pinImage(&req, code, o.note)
+	c, err := pythonContents(ctx, dagFolder, p.files, req, places[0], o)
 	if err != nil {
 		return nil, err
 	}
 	code.fit(c, o.note)
-	c.manifest.Airflow, c.manifest.Env = layout, map[string]string{}
-	maps.Copy(c.manifest.Env, setup.settings)
+	c.manifest.Airflow, c.manifest.Env = layout, env
 	if version != "" {
 		c.manifest.Env["AIRFLOW_VERSION"] = version
 	}
 	return c, nil
+}
+
+func hasSettings(dir string) bool {
+	p, _ := readPyproject(dir) // a broken file counts only if it is the nearest one
+	return p.hasSettings
+}
+
+// addImportPath adds the folders on PYTHONPATH at the places that they have in Airflow's container. They must be within top.
+func (p *dagProject) addImportPath(ctx context.Context, setup *airflowSetup, top string, note func(string)) error {
+	home := cmp.Or(setup.home, airflowHomes[0])
+	for place := range strings.SplitSeq(setup.env["PYTHONPATH"].value, ":") {
+		place = path.Clean(place)
+		name, isInHome := strings.CutPrefix(place, home+"/")
+		if place == "." || place == home || hasFolder(p.files, name) {
+			continue
+		}
+		dir := cmp.Or(setup.mounts[place], filepath.Join(p.home, filepath.FromSlash(name)))
+		if !isInHome || !isVisibleIn(top, dir) || !exists(dir, ".") {
+			note("PYTHONPATH has " + place + ", but the upload has no such folder: move its modules into plugins/")
+			continue
+		}
+		c, err := collect(ctx, dir, selection{exclude: newPatterns(p.settings.Tool.Windrow.Exclude)})
+		if err == nil {
+			err = checkLinks(top, top, c.files)
+		}
+		if err != nil {
+			return err
+		}
+		for inner, file := range c.files {
+			p.files[path.Join(name, inner)] = file
+		}
+		note("also uploading " + dir + ", which is on PYTHONPATH")
+	}
+	return nil
 }
 
 func isDAGsName(dir string) bool {

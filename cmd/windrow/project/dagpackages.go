@@ -110,10 +110,21 @@ func (c *dagCode) providers() (names []string) {
 	return names
 }
 
+// fromImage returns the packages of Airflow's image that the code imports.
+func (c *dagCode) fromImage() (names []string) {
+	for _, module := range comesWithAirflow {
+		if c.imports(module) && !c.local[module] {
+			names = append(names, wheel.NormalName(cmp.Or(packageNames[module], module)))
+		}
+	}
+	return names
+}
+
 // complete returns requirements without Airflow itself, and with the packages that the code needs and Airflow's image has.
 func (c *dagCode) complete(listed requirements) requirements {
 	req := listed.withoutHashes()
 	req.from, req.partial = cmp.Or(req.from, "the DAG files"), true
+	req.lock = min(req.lock, lockedVersions) // current providers need other packages
 	isAirflow := func(line string) bool {
 		return strings.HasPrefix(nameOf(line), "apache-airflow") && nameOf(line) != "apache-airflow-client"
 	}
@@ -124,10 +135,8 @@ func (c *dagCode) complete(listed requirements) requirements {
 		}
 	}
 	req.lines, req.limits = slices.DeleteFunc(req.lines, isAirflow), slices.DeleteFunc(req.limits, isAirflow)
-	for _, module := range comesWithAirflow {
-		if c.imports(module) && !c.local[module] {
-			req.add(wheel.NormalName(cmp.Or(packageNames[module], module)))
-		}
+	for _, name := range c.fromImage() {
+		req.add(name)
 	}
 	for _, text := range c.texts {
 		if usesDataFrames.Match(text) {

@@ -30,18 +30,24 @@ var requirementsFiles = []string{"requirements.txt", "requirements/production.tx
 	"requirements/requirements.txt", "requirements/base.txt", "requirements/common.txt", "requirements/main.txt"}
 
 // folderRequirements returns the dependencies of a folder. If it lists none, they are those of the nearest folder around it, up to top.
+// That folder's settings then choose among them, unless p has settings of its own.
 func folderRequirements(ctx context.Context, dir, top string, p pyproject) (requirements, error) {
-	c := p.Tool.Windrow.choice
-	if c.Requirements != "" {
-		return fileRequirements(dir, c.Requirements, &p, c)
-	}
+	own := p
 	for at := dir; ; {
+		c := p.Tool.Windrow.choice
+		if own.hasSettings {
+			c = own.Tool.Windrow.choice
+		}
 		r, err := listedRequirements(ctx, at, &p, c)
-		if err != nil || r.from != "" || at == top {
-			if at != dir && r.from != "" {
+		if err != nil || r.from == "" && at == top {
+			return r, err
+		}
+		if r.from != "" {
+			r.dir = at
+			if at != dir {
 				r.from, _ = filepath.Rel(dir, filepath.Join(at, r.from)) // both are absolute
 			}
-			return r, err
+			return withLocalPackages(r, &p)
 		}
 		at = filepath.Dir(at)
 		if p, err = readPyproject(at); err != nil {
@@ -53,6 +59,9 @@ func folderRequirements(ctx context.Context, dir, top string, p pyproject) (requ
 // listedRequirements returns the dependencies that a folder lists: those of requirements.txt, otherwise the versions in a lock file,
 // otherwise those of pyproject.toml or of another usual file. Without any, the result has no origin.
 func listedRequirements(ctx context.Context, dir string, p *pyproject, c choice) (r requirements, err error) {
+	if c.Requirements != "" {
+		return fileRequirements(dir, c.Requirements, p, c)
+	}
 	if exists(dir, requirementsFiles[0]) && c.Extras == nil && c.Groups == nil {
 		return fileRequirements(dir, requirementsFiles[0], p, c)
 	}
@@ -85,7 +94,11 @@ func fileRequirements(dir, name string, p *pyproject, c choice) (requirements, e
 		c.Extras = splitNames(projectItself.FindStringSubmatch(lines[i])[1])
 		lines = slices.Replace(lines, i, i+1, p.lines(c)...)
 	}
-	return requirements{from: name, lines: withoutUnneeded(lines), limits: limits}, err
+	r := requirements{from: name, lines: withoutUnneeded(lines), limits: limits}
+	if text, _ := readSmall(filepath.Join(dir, filepath.FromSlash(name))); compiledHeader.Match(text) { // err has the failure
+		r.lock = lockedPackages
+	}
+	return r, err
 }
 
 func splitNames(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
@@ -105,9 +118,9 @@ func lockedRequirements(ctx context.Context, dir string, lines []string, c choic
 	out, err := cmd.Output()
 	if err != nil {
 		locked, err := readLock(dir, "uv.lock")
-		return requirements{from: "uv.lock", lines: withoutUnneeded(lines), limits: lockedLimits(locked)}, err
+		return requirements{from: "uv.lock", lines: withoutUnneeded(lines), limits: lockedLimits(locked), lock: lockedVersions}, err
 	}
-	return requirements{from: "uv.lock", lines: withoutUnneeded(requirementLines(out))}, nil
+	return requirements{from: "uv.lock", lines: withoutUnneeded(requirementLines(out)), lock: lockedPackages}, nil
 }
 
 // pipfileLock is the file with the versions that Pipenv has chosen.
@@ -137,7 +150,7 @@ func pipfileRequirements(dir string) (requirements, error) {
 			lines = append(lines, name+p.Version)
 		}
 	}
-	return requirements{from: pipfileLock, lines: withoutUnneeded(slices.DeleteFunc(lines, projectItself.MatchString))}, nil
+	return requirements{from: pipfileLock, lines: withoutUnneeded(slices.DeleteFunc(lines, projectItself.MatchString)), lock: lockedPackages}, nil
 }
 
 // complete adds the default extras and groups to a choice, and refuses unknown ones.

@@ -2,6 +2,7 @@ package project
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -67,5 +68,45 @@ func TestArchive_explainsAllMissingModules(t *testing.T) {
 	got := a.Explain("a.py:1: No module named 'storages'\na.py:2: No module named 'cgi'")
 	if !strings.Contains(got, `add "s3" to extras`) || !strings.Contains(got, "add legacy-cgi") {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestFolderRequirements_neverAskAnIndexForMembers(t *testing.T) {
+	const api = "[project]\nname = 'api'\ndependencies = ['celery', 'Shop_Core>=1']\n[tool.uv.sources]\nshop-core = {workspace = true}"
+	top := write(t, map[string]string{
+		"pyproject.toml": "[tool.uv.workspace]\nmembers = ['api', 'libs/*']", "uv.lock": `package = [{name = "celery", version = "5.5"}]`,
+		"api/pyproject.toml":        api,
+		"libs/core/pyproject.toml":  "[project]\nname = 'shop-core'\ndependencies = ['shop-types', 'redis']",
+		"libs/types/pyproject.toml": "[project]\nname = 'shop-types'",
+	})
+	dir := filepath.Join(top, "api")
+	p, _ := readPyproject(dir)
+	r, err := folderRequirements(t.Context(), dir, dir, p)
+	got := strings.ReplaceAll(strings.Join(slices.Concat(r.lines, r.limits), ", "), fileURL(top), "")
+	if err != nil || got != "celery, Shop_Core @ /libs/core, shop-types @ /libs/types, celery==5.5" {
+		t.Errorf("got %s, %v", got, err)
+	}
+	alone := write(t, map[string]string{"pyproject.toml": api})
+	if _, err := folderRequirements(t.Context(), alone, alone, p); err == nil {
+		t.Error("a member without its workspace was accepted")
+	}
+}
+
+func TestBuild_readsSettingsBesideTheDependencies(t *testing.T) {
+	top := write(t, map[string]string{".git/HEAD": "", "requirements.txt": "", "pyproject.toml": "[tool.windrow.env]\nSTAGE = 'live'", "backend/jobs.py": ""})
+	a, err := Build(t.Context(), filepath.Join(top, "backend"), Options{Entry: "jobs:app"})
+	if err != nil || a.Env["STAGE"] != "live" {
+		t.Errorf("got %+v, %v", a, err)
+	}
+}
+
+func TestCheckFrameworks_refusesOnlyWhatCannotWork(t *testing.T) {
+	for line, works := range map[string]bool{
+		"Django==3.2.19": false, "django>=3,<4.2": false, "django~=4.1.0": false, "celery[redis]==5.2.*": false,
+		"django==4.2": true, "django~=4.1": true, "celery==5.*": true, "django<5": true, "django==3.2; python_version < '3.8'": true, "django-x==1": true,
+	} {
+		if err := checkFrameworks(requirements{lines: []string{line}}); (err == nil) != works {
+			t.Errorf("%s: got %v", line, err)
+		}
 	}
 }

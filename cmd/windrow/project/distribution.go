@@ -26,6 +26,7 @@ type distribution struct {
 	dir           string
 	files         []string // those that tasks can use, with slashes, below dir
 	machineCode   []string // libraries for Linux, which are not in files
+	recorded      []string // the modules that its source archive lists, if it has no files
 	wasm          bool     // it has libraries for the sandbox
 	// compiled reports that its files cannot replace a wheel for the sandbox: they are for Linux, or there are none.
 	compiled bool
@@ -176,8 +177,14 @@ func (d *distribution) needs() (names []string) {
 
 var moduleName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
-// modules returns the top-level names under which programs import it. Without its files, they follow from its name.
+// modules returns the top-level names under which programs import it. Without its files or a record, they follow from its name.
 func (d *distribution) modules() (names []string) {
+	for _, name := range d.recorded {
+		isStray := slices.Contains([]string{"docs", "examples", "test", "tests"}, name) // a stand-in would hide the project's own
+		if moduleName.MatchString(name) && !isStray {
+			names = append(names, name)
+		}
+	}
 	for _, file := range slices.Concat(d.files, d.machineCode) {
 		top, _, inFolder := strings.Cut(file, "/")
 		if !inFolder {
@@ -193,7 +200,7 @@ func (d *distribution) modules() (names []string) {
 				return []string{module}
 			}
 		}
-		return []string{strings.ReplaceAll(d.name, "-", "_")}
+		return []string{strings.ReplaceAll(strings.TrimPrefix(d.name, "python-"), "-", "_")}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

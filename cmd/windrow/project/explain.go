@@ -132,7 +132,8 @@ func (a *Archive) ExplainMissing(fullName string) string {
 	return fmt.Sprintf("if %s is a package, add it to the dependencies in requirements.txt or pyproject.toml", name)
 }
 
-// has reports whether the archive has a file or folder at its top, or in its DAG folder.
+// has reports whether the archive has a file or folder at its top, in src, or in its DAG folder.
 func (a *Archive) has(name string) bool {
-	return slices.ContainsFunc([]string{name, dagsName + "/" + name}, func(name string) bool { return a.files[name] != "" || hasFolder(a.files, name) })
+	places := []string{name, srcFolder + name, dagsName + "/" + name}
+	return slices.ContainsFunc(places, func(name string) bool { return a.files[name] != "" || hasFolder(a.files, name) })
 }

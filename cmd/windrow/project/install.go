@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -70,7 +71,11 @@ func (site *installed) pack(packages [][]string, files map[string]string) (p sou
 	if err != nil {
 		return p, err
 	}
-	return p, os.WriteFile(file, slices.Concat(p.Bytes, []byte("\n"), list), 0o600) // an incomplete file has no valid list
+	own := file + "-" + rand.Text() // another push can be reading or writing the file
+	if err := os.WriteFile(own, slices.Concat(p.Bytes, []byte("\n"), list), 0o600); err != nil {
+		return p, err
+	}
+	return p, os.Rename(own, file)
 }
 
 const installedFile = "installed.json"
@@ -86,11 +91,11 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 	}
 	s := &supply{options: req.options(), store: o.Wheels, local: o.Wheels.List()}
 	key, reusable := req.key(s.local, o)
-	final := filepath.Join(cache, key)
-	if reusable && !o.Upgrade {
-		if site, err := readInstalled(final); err == nil {
+	earlier := installations(cache, key)
+	if reusable && !o.Upgrade && len(earlier) > 0 {
+		if site, err := readInstalled(earlier[len(earlier)-1]); err == nil {
 			now := time.Now()
-			return site, os.Chtimes(final, now, now) // see cacheAge
+			return site, os.Chtimes(site.dir, now, now) // see cacheAge
 		}
 	}
 	tmp, err := os.MkdirTemp(cache, "tmp-")
@@ -117,13 +122,33 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 	if err := writeInstalled(result, r, notes); err != nil {
 		return installed{}, fmt.Errorf("prepare the dependencies: %w", err)
 	}
-	if err := os.RemoveAll(final); err != nil {
+	final := filepath.Join(cache, fmt.Sprintf("%s-%d-%s", key, time.Now().UnixNano(), rand.Text()))
+	if err := os.Rename(result, final); err != nil {
 		return installed{}, err
 	}
-	if err := os.Rename(result, final); err != nil && !exists(final, installedFile) { // or another push was faster
-		return installed{}, err
+	for _, dir := range earlier {
+		removeUnused(dir, replacedAge)
 	}
 	return readInstalled(final)
+}
+
+// installations returns the folders of the cache with the dependencies of a key, oldest first. A new installation never
+// takes the place of an old one, because another push can be reading that.
+func installations(cache, key string) (dirs []string) {
+	list, _ := os.ReadDir(cache) // openCache has read it
+	for _, e := range list {
+		if strings.HasPrefix(e.Name(), key+"-") {
+			dirs = append(dirs, filepath.Join(cache, e.Name()))
+		}
+	}
+	return dirs
+}
+
+// removeUnused deletes a folder of the cache unless a push has used it within a time.
+func removeUnused(dir string, age time.Duration) {
+	if info, err := os.Stat(dir); err == nil && time.Since(info.ModTime()) > age {
+		_ = os.RemoveAll(dir) // the next push tries again
+	}
 }
 
 // writeInstalled moves the packages that a resolver has chosen to a folder.
@@ -144,10 +169,13 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 		files := r.found[d.pin()]
 		if files == nil {
 			files = d
-			reason := whyUnavailable(d, r.rejected[d.pin()], r.supply.local)
+			reason := whyUnavailable(d, r.rejected[d.pin()], r.conflicts[d.pin()], r.supply.local)
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), reason})
 			if other := cmp.Or(r.rejected[d.pin()], localVersion(d, r.supply.local)); other != "" {
 				site.Impossible[d.pin()] = append(r.replacedNeeds(d), d.name+"=="+other)
+				for _, name := range r.conflicts[d.pin()] {
+					site.Impossible[d.pin()] = append(site.Impossible[d.pin()], strings.Replace(name, "==", ">", 1))
+				}
 			}
 		} else if library := systemLibraries[d.name]; library != "" {
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), "it loads the system's library " + library})
@@ -189,8 +217,9 @@ var replacements = map[string]string{
 	"gevent": "use async def", "uvloop": "use asyncio", "psutil": "the sandbox has no processes to inspect",
 }
 
-// whyUnavailable returns the reason for a package without a wheel. rejected is another version, which conflicts with the requirements.
-func whyUnavailable(d *distribution, rejected string, local []wheel.File) string {
+// whyUnavailable returns the reason for a package without a wheel. rejected is another version, which conflicts with the requirements,
+// or with the pins in conflicts.
+func whyUnavailable(d *distribution, rejected string, conflicts []string, local []wheel.File) string {
 	const problem = "it has no wheel for the sandbox"
 	build := "add --build " + d.name + " to build it on this machine"
 	other := localVersion(d, local)
@@ -198,7 +227,8 @@ func whyUnavailable(d *distribution, rejected string, local []wheel.File) string
 	case replacements[d.name] != "":
 		return problem + ": " + replacements[d.name]
 	case rejected != "":
-		return fmt.Sprintf("%s. Version %s has one, but conflicts with your requirements: allow that version, or %s", problem, rejected, build)
+		opponent := cmp.Or(strings.Join(conflicts, " and "), "your requirements")
+		return fmt.Sprintf("%s. Version %s has one, but conflicts with %s: allow that version, or %s", problem, rejected, opponent, build)
 	case other != "":
 		return fmt.Sprintf("%s. Version %s has one, but its results can differ: require that version, or %s", problem, other, build)
 	case len(d.files) == 0:
@@ -228,6 +258,9 @@ func readInstalled(dir string) (site installed, err error) {
 // cacheAge is the time after which unused dependencies are deleted from the cache.
 const cacheAge = 30 * 24 * time.Hour
 
+// replacedAge is the same time for dependencies that were installed again. No push reads them for that long.
+const replacedAge = 15 * time.Minute
+
 // openCache returns the folder of installed dependencies.
 func openCache(dir string) (string, error) {
 	if dir == "" {
@@ -249,9 +282,7 @@ func openCache(dir string) (string, error) {
 		return "", err
 	}
 	for _, e := range list {
-		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > cacheAge {
-			_ = os.RemoveAll(filepath.Join(dir, e.Name())) // the next push tries again
-		}
+		removeUnused(filepath.Join(dir, e.Name()), cacheAge)
 	}
 	return dir, nil
 }
@@ -260,7 +291,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q\n", 13, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 14, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
 	if r.own != nil {
 		fmt.Fprintln(h, r.own.name)
 	}

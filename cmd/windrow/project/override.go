@@ -15,6 +15,7 @@ func (r *requirements) overridden(override []string, note func(string)) (require
 		return *r, nil
 	}
 	req := r.withoutHashes()
+	req.lock = min(req.lock, lockedVersions) // the other versions can need further packages
 	for _, line := range override {
 		wanted := versionedLine.FindStringSubmatch(line)
 		if wanted == nil || wanted[3]+wanted[4] != "" || strings.Contains(line, "[") || !plainLine.MatchString(line) {
@@ -39,8 +40,19 @@ func overrideAdvice(impossible map[string][]string) string {
 	pins := slices.Concat(slices.Collect(maps.Values(impossible))...)
 	slices.Sort(pins)
 	return fmt.Sprintf(`these versions have no wheel for the sandbox, so tasks that use them fail: %s. To use others, whose results can differ, `+
-		`set override = ["%s"] in [tool.windrow] of pyproject.toml`,
+		`set override = ["%s"] in [tool.windrow] of pyproject.toml, and first run your own tests with these versions on Python 3.14`,
 		strings.Join(slices.Sorted(maps.Keys(impossible)), ", "), strings.Join(slices.Compact(pins), `", "`))
+}
+
+// dependentsIn returns the pins of the packages that need d, and that an installer has named in a conflict.
+func (r *resolver) dependentsIn(conflict string, d *distribution) (pins []string) {
+	named := namedIn(conflict)
+	for _, other := range r.sorted() {
+		if other != d && slices.Contains(named, other.name) && slices.Contains(other.needs(), d.name) {
+			pins = append(pins, other.pin())
+		}
+	}
+	return pins
 }
 
 // replacedNeeds returns the new pins of a package's dependencies. The user's old ones can conflict with another version of it.

@@ -55,7 +55,7 @@ func poetryRequirements(dir string, p *pyproject, c choice) (r requirements, err
 	if err != nil {
 		return r, err
 	}
-	return requirements{from: poetryLock, lines: withoutUnneeded(append(p.lines(c), lines...)), limits: lockedLimits(locked)}, nil
+	return requirements{from: poetryLock, lines: withoutUnneeded(append(p.lines(c), lines...)), limits: lockedLimits(locked), lock: lockedVersions}, nil
 }
 
 // lockedLimits returns the pins of locked packages.

@@ -79,7 +79,8 @@ type contents struct {
 	files     map[string]string // paths by name, also of the installed packages
 	generated map[string][]byte // by name
 	site      installed
-	root      string // folder with the settings, if it is not the user's choice
+	root      string // folder of the project, if it is not the user's choice
+	settings  string // folder with [tool.windrow], if it is not that of the project
 }
 
 // pack returns the archive. It packs the installed packages only once.
@@ -146,7 +147,7 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 		return nil, err
 	}
 	c.manifest.Report, root = o.Report, cmp.Or(c.root, root)
-	if err := addSettings(&c.manifest, root); err != nil {
+	if err := addSettings(&c.manifest, cmp.Or(c.settings, root)); err != nil {
 		return nil, err
 	}
 	if err := checkLinks(root, path, c.files); err != nil {

@@ -51,7 +51,7 @@ func TestBuild_findsCodeAndEntry(t *testing.T) {
 		"a folder with tasks.py": {files: map[string]string{"tasks.py": "", "shop.py": "", "data.csv": "", ".env": "", "tests/a.py": "", "conftest.py": "",
 			"env/pyvenv.cfg": "", "env/a.py": "", "__pycache__/a.pyc": "", "node_modules/a.js": ""}, entry: "tasks", want: "data.csv shop.py tasks.py"},
 		"the src layout": {files: map[string]string{"src/shop/__init__.py": "", "src/shop/tasks.py": "", "pyproject.toml": ""},
-			entry: "shop.tasks", want: "pyproject.toml shop/__init__.py shop/tasks.py"},
+			entry: "shop.tasks", want: "pyproject.toml src/shop/__init__.py src/shop/tasks.py"},
 		"a package":             {files: map[string]string{"shop/__init__.py": ""}, path: "", entry: "", fail: "no Python or JavaScript"},
 		"a package and project": {files: map[string]string{"shop/__init__.py": "", "pyproject.toml": ""}, entry: "shop", want: "pyproject.toml shop/__init__.py"},
 		"one file with tasks":   {files: map[string]string{"mail.py": task, "util.py": ""}, entry: "mail", want: "mail.py util.py"},

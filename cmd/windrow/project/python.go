@@ -14,13 +14,14 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 const (
 	// sitePackages is the folder of dependencies in an archive.
 	sitePackages = "site-packages/"
-	// srcFolder is the folder of the packages in many Python projects. Its content is at the
-	// top of the archive, so that it can be imported.
+	// srcFolder is the folder of the packages in many Python projects. The SDK adds it to
+	// the import path.
 	srcFolder = "src/"
 	// sdkPackage is the name of the Python SDK, which is part of the runtime.
 	sdkPackage = "windrow"
@@ -60,7 +61,7 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	entry := o.Entry
 	if entry == "" {
 		entry, err = pythonEntry(packageName(dir, p, files), p.Tool.Windrow.Entry, files)
-	} else if module, _, _ := strings.Cut(entry, ":"); moduleFile(module, files) == "" {
+	} else if module, _, _ := strings.Cut(entry, ":"); moduleFile(module, files)+moduleFile(module, c.files) == "" {
 		err = fmt.Errorf("there is no Python module %s in %s: run the command in the folder from which Python imports it", module, dir)
 	}
 	if err != nil {
@@ -76,7 +77,8 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		files = withoutSrcFolder(dir, c.files)
 	}
 	if isDjango(files) {
-		delete(files, djangoDatabase)
+		delete(c.files, djangoDatabase)
+		delete(c.files, srcFolder+djangoDatabase)
 	}
 	req, err := folderRequirements(ctx, dir, top, p)
 	if err != nil {
@@ -89,7 +91,10 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		return dagFileContents(ctx, dir, moduleFile(entry, files), files, req, o)
 	}
 	req.own = p.distribution()
-	found, err := pythonContents(ctx, entry, files, req, dir, o)
+	settings := settingsFolder(dir, &p, req.dir, o.note)
+	chosen, _ := readPyproject(settings) // folderRequirements has read it
+	o.override = chosen.Tool.Windrow.Override
+	found, err := pythonContents(ctx, entry, c.files, req, dir, o)
 	if err != nil {
 		return nil, err
 	}
@@ -97,9 +102,10 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		forServer := isApplication(entry) && (isStatic(name) || path.Ext(name) == ".po") && !c.include.match(name)
 		return strings.HasPrefix(name, sitePackages) && (forServer || c.excludes(name))
 	})
+	found.settings = settings
 	found.generated = p.metadataFiles()
-	for name := range withoutSrcFolder(dir, c.emptyFolders()) {
-		if !hasFolder(files, path.Dir(name)) {
+	for name := range c.emptyFolders() {
+		if !hasFolder(c.files, path.Dir(name)) {
 			found.generated[name] = nil
 		}
 	}
@@ -115,7 +121,7 @@ const staticList = ".windrow/static"
 // isApplication reports whether an entry is a Celery application or a Django project, which usually has a web server beside its tasks.
 func isApplication(entry string) bool { return entry == djangoEntry || strings.Contains(entry, ":") }
 
-// withoutSrcFolder returns the files with those of srcFolder at the top, unless it is a package.
+// withoutSrcFolder returns the files as imports see them: those of srcFolder are at the top, unless it is a package.
 func withoutSrcFolder(dir string, files map[string]string) map[string]string {
 	moved := maps.Clone(files)
 	if exists(dir, srcFolder+"__init__.py") {
@@ -137,6 +143,9 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	}
 	req, err := req.overridden(o.override, o.note)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkFrameworks(req); err != nil && isApplication(entry) {
 		return nil, err
 	}
 	site, err := install(ctx, req, dir, o)
@@ -162,6 +171,35 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 		o.note(overrideAdvice(site.Impossible))
 	}
 	return c, nil
+}
+
+// oldestFrameworks lists the first supported versions. The SDK checks them again, because a version can come from a dependency.
+var oldestFrameworks = map[string]string{"celery": "5.3", "django": "4.2"}
+
+// highestVersion matches the upper limit in a specifier.
+var highestVersion = regexp.MustCompile(`(==|<=|<|~=) *(\d+(?:\.\d+)*)(\.\*)?`)
+
+// checkFrameworks refuses requirements that allow only unsupported versions, so that the user need not wait for their installation.
+func checkFrameworks(req requirements) error {
+	for _, line := range slices.Concat(req.lines, req.limits) {
+		m, oldest := versionedLine.FindStringSubmatch(line), oldestFrameworks[nameOf(line)]
+		if m == nil || oldest == "" || m[3] != "" { // with a marker, the line can be for another Python
+			continue
+		}
+		for _, limit := range highestVersion.FindAllStringSubmatch(m[2], -1) {
+			highest := limit[2]
+			if limit[1] == "~=" {
+				highest = strings.TrimSuffix(highest, path.Ext(highest))
+			}
+			if limit[1] == "~=" || limit[3] != "" {
+				highest += ".9999"
+			}
+			if order := wheel.CompareVersions(highest, oldest); order < 0 || order == 0 && limit[1] == "<" {
+				return fmt.Errorf(`%s: Windrow does not work with %s: require "%s>=%s"`, req.from, m[1]+m[2], nameOf(line), oldest)
+			}
+		}
+	}
+	return nil
 }
 
 // usesSDK matches an import of the SDK.

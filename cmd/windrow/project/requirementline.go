@@ -54,7 +54,9 @@ func (r *requirements) options() []string {
 }
 
 func (r *requirements) clone() requirements {
-	return requirements{r.from, slices.Clone(r.lines), slices.Clone(r.limits), r.partial, r.own}
+	c := *r
+	c.lines, c.limits = slices.Clone(r.lines), slices.Clone(r.limits)
+	return c
 }
 
 // rewrite replaces the requirements and limits of a package, or those of all packages if name is "". The function receives the parts of versionedLine.

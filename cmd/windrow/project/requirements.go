@@ -22,6 +22,9 @@ type requirements struct {
 	lines []string // in the format of requirements.txt
 	// limits are versions of packages that others can need, in the same format.
 	limits []string
+	lock   lockLevel
+	// dir is the folder that lists them, if folderRequirements has searched for it.
+	dir string
 	// partial allows to give up requirements that cannot be satisfied.
 	partial bool
 	// own stands for the project itself, which its plugins can require. It can be nil.
@@ -60,6 +63,7 @@ type pyproject struct {
 			} `toml:"group"`
 		} `toml:"poetry"`
 	} `toml:"tool"`
+	hasSettings bool // it has [tool.windrow]
 }
 
 const pyprojectFile = "pyproject.toml"
@@ -76,6 +80,7 @@ func readPyproject(dir string) (p pyproject, err error) {
 	if err != nil {
 		return p, fmt.Errorf("pyproject.toml: %w", err)
 	}
+	p.hasSettings = meta.IsDefined("tool", "windrow")
 	for _, key := range meta.Keys() {
 		if len(key) > 2 && key[0] == "tool" && key[1] == "windrow" && !slices.Contains(ownKeys, key[2]) {
 			return p, fmt.Errorf("pyproject.toml: [tool.windrow] has no key %q: use %s", key[2], strings.Join(ownKeys, ", "))

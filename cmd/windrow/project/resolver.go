@@ -28,6 +28,7 @@ type resolver struct {
 	wanted       map[string]*distribution // the versions that the user would get on Linux, by name
 	chosen       map[string]*distribution // by name
 	found        map[string]*distribution // files for the sandbox by pin, or nil if there are none
+	conflicts    map[string][]string      // by pin: the pins of the packages that do not accept the rejected version
 	rejected     map[string]string        // by pin: another version that conflicts with the requirements, or "" if there is none
 }
 
@@ -37,7 +38,7 @@ func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
 		return nil, err
 	}
 	r := &resolver{supply: s, o: o, asked: req, req: req.clone(), placeholders: dir,
-		represented: map[string]*distribution{}, found: map[string]*distribution{}, rejected: map[string]string{}}
+		represented: map[string]*distribution{}, found: map[string]*distribution{}, rejected: map[string]string{}, conflicts: map[string][]string{}}
 	for _, f := range slices.Backward(s.local) { // so that the first of equal versions counts
 		d, err := readMetadata(f)
 		if err == nil {
@@ -171,7 +172,7 @@ func (r *resolver) resolve(ctx context.Context, req requirements, limits []strin
 	}
 	tried := map[string]bool{}
 	for {
-		all, failed := r.supply.tool.run(ctx, job{lines: req.lines, limits: slices.Concat(req.limits, limits)})
+		all, failed := r.supply.tool.installAll(ctx, req, limits)
 		if failed == nil {
 			return r.complete(all), nil
 		}
@@ -231,13 +232,18 @@ func (r *resolver) substitute(ctx context.Context, name, specifier string) (*dis
 		}
 		return d, err
 	}
-	if d, err := tool.copySource(ctx, slices.Clip(r.supply.options), name, specifier, lines[len(lines)-1]); d != nil || err != nil {
+	archive, err := tool.readSource(ctx, slices.Clip(r.supply.options), name, specifier, lines[len(lines)-1])
+	if err != nil {
+		return nil, err
+	}
+	if d, err := tool.copySource(archive, name); d != nil || err != nil {
 		if d != nil {
 			r.found[d.pin()] = d
 		}
 		return d, err
 	}
 	d := &distribution{name: name, version: "0", compiled: true, guessed: true}
+	_, d.recorded = recordOf(archive, name)
 	if m := lowestVersion.FindStringSubmatch(specifier); m != nil {
 		d.version, d.guessed = m[2], m[1] != "==" || m[3] != ""
 	}
@@ -295,7 +301,7 @@ func (r *resolver) changes(ctx context.Context) (list []change, err error) {
 			continue
 		}
 		r.rejected[d.pin()] = ""
-		version, published, err := r.supply.otherVersion(ctx, d)
+		version, published, err := r.supply.otherVersion(ctx, d, r.req.lock != unlocked)
 		switch {
 		case err != nil:
 			return nil, err
@@ -319,6 +325,7 @@ func (r *resolver) apply(ctx context.Context, changes []change) error {
 	}
 	if len(changes) == 1 {
 		r.rejected[changes[0].old.pin()] = changes[0].version
+		r.conflicts[changes[0].old.pin()] = r.dependentsIn(unsatisfied(err), changes[0].old)
 		return nil
 	}
 	for _, c := range changes {

@@ -65,8 +65,8 @@ func (i *installer) findSource(ctx context.Context, options []string, name, spec
 	return "", ""
 }
 
-// copySource returns a package from its source archive, or nil if that needs a build. hashes has those that the user allows, if any.
-func (i *installer) copySource(ctx context.Context, options []string, name, specifier, hashes string) (*distribution, error) {
+// readSource returns the files in a package's source archive, or nil. hashes has those that the user allows, if any.
+func (i *installer) readSource(ctx context.Context, options []string, name, specifier, hashes string) (map[string][]byte, error) {
 	place, digest := i.findSource(ctx, options, name, specifier)
 	if u, err := url.Parse(place); err == nil && u.Scheme == "file" {
 		place = filepath.FromSlash(u.Path)
@@ -80,7 +80,12 @@ func (i *installer) copySource(ctx context.Context, options []string, name, spec
 	if sum := fmt.Sprintf("%x", sha256.Sum256(data)); digest != "" && sum != digest || strings.Contains(hashes, "--hash") && !strings.Contains(hashes, sum) {
 		return nil, fmt.Errorf("%s: the source archive of %s does not have the expected hash", i.from, name)
 	}
-	files := installedFiles(readTar(data), name)
+	return readTar(data), nil
+}
+
+// copySource returns a package from its source archive, or nil if that needs a build.
+func (i *installer) copySource(archive map[string][]byte, name string) (*distribution, error) {
+	files := installedFiles(archive, name)
 	if files == nil {
 		return nil, nil
 	}
@@ -120,20 +125,22 @@ func readTar(data []byte) map[string][]byte {
 // buildStep matches the options of setuptools with which installed files differ from those in the archive.
 var buildStep = regexp.MustCompile(`\b(?:ext_modules|cffi_modules|rust_extensions|use_2to3|build_py|build_ext|install_lib|compile_catalog|compilemessages)\b`)
 
+// recordOf returns the folder of a source archive in which setuptools has described a package, and the top-level modules that it lists.
+func recordOf(archive map[string][]byte, name string) (record string, modules []string) {
+	for _, file := range slices.Sorted(maps.Keys(archive)) {
+		if base, ok := strings.CutSuffix(file, ".egg-info/top_level.txt"); ok && wheel.NormalName(path.Base(base)) == name {
+			return path.Dir(file), strings.Fields(string(archive[file]))
+		}
+	}
+	return "", nil
+}
+
 // installedFiles returns the files that setuptools would install from a source archive, or nil if only a build can tell.
 func installedFiles(archive map[string][]byte, name string) map[string][]byte {
 	names := slices.Sorted(maps.Keys(archive))
-	i := slices.IndexFunc(names, func(file string) bool {
-		record, ok := strings.CutSuffix(file, ".egg-info/top_level.txt")
-		return ok && wheel.NormalName(path.Base(record)) == name
-	})
-	if i < 0 {
-		return nil
-	}
-	record := path.Dir(names[i])
+	record, modules := recordOf(archive, name)
 	top, _, _ := strings.Cut(record, "/")
 	version := versionHeader.FindSubmatch(archive[record+"/PKG-INFO"])
-	modules := strings.Fields(string(archive[names[i]]))
 	if version == nil || !finalVersion.Match(version[1]) || len(modules) == 0 ||
 		buildStep.Match(slices.Concat(archive[top+"/setup.py"], archive[top+"/setup.cfg"], archive[top+"/pyproject.toml"])) {
 		return nil

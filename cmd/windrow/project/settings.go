@@ -23,6 +23,26 @@ type moduleSettings struct {
 	Connections      []string       `json:"-" toml:"connections"`
 }
 
+// settingsFolder returns the folder whose [tool.windrow] applies to the project p in dir. If the project has none, it is
+// that of the folder around it that lists the dependencies.
+func settingsFolder(dir string, p *pyproject, dependencies string, note func(string)) string {
+	if dependencies == "" || dependencies == dir {
+		return dir
+	}
+	outer, _ := readPyproject(dependencies) // folderRequirements has read it
+	file, s := filepath.Join(dependencies, pyprojectFile), outer.Tool.Windrow
+	switch {
+	case !outer.hasSettings:
+		return dir
+	case p.hasSettings:
+		note("[tool.windrow] in " + file + " is not used, because the pushed folder has its own")
+		return dir
+	case s.Name+s.Entry != "" || len(s.Include)+len(s.Exclude) > 0:
+		note("name, entry, include and exclude in " + file + " are not used, because they describe that folder: push it instead")
+	}
+	return dependencies
+}
+
 // addSettings adds the settings of the project in a folder to its manifest.
 func addSettings(m *source.Manifest, dir string) error {
 	s, file, err := readSettings(m.Language, dir)

@@ -101,11 +101,13 @@ var sameMajor = []string{"numpy", "pandas"}
 var finalVersion = regexp.MustCompile(`^\d+(\.\d+)*(\.post\d+)?$`)
 
 // otherVersion returns a version that can replace one without a wheel, or "". published reports that the index of the requirements has it.
-func (s *supply) otherVersion(ctx context.Context, d *distribution) (version string, published bool, err error) {
+// A package from a lock file keeps its major version.
+func (s *supply) otherVersion(ctx context.Context, d *distribution, isLocked bool) (version string, published bool, err error) {
 	fits := func(version string) bool {
 		major, _, _ := strings.Cut(d.version, ".")
 		laterMajor := wheel.CompareVersions(version, d.version) > 0 && !strings.HasPrefix(version, major+".")
-		return finalVersion.MatchString(version) && !(laterMajor && slices.Contains(sameMajor, d.name))
+		keepsMajor := isLocked || slices.Contains(sameMajor, d.name)
+		return finalVersion.MatchString(version) && !(laterMajor && keepsMajor)
 	}
 	name := sourceName(d.name)
 	if i := slices.IndexFunc(s.local, func(f wheel.File) bool { return f.Name == name && fits(f.Version) }); i >= 0 {

@@ -412,6 +412,17 @@ class Airflow(unittest.TestCase):
         """)
         self.assertEqual(out.split(), ["False", "True", "True"])
 
+    def test_providers_declare_default_settings(self):
+        out = run("""
+            import types
+            from windrow.airflow import _providers
+            from airflow.configuration import conf
+            declared = {"config": {"kubernetes_executor": {"options": {"tcp_keep_idle": {"default": "120"}, "other": {"default": None}}}}}
+            _providers._installed = lambda: {"kubernetes": types.SimpleNamespace(data=declared)}
+            print([conf.getint("kubernetes_executor", key, fallback=1) for key in ("tcp_keep_idle", "other")])
+        """)
+        self.assertEqual(json.loads(out), [120, 1])
+
 
 if __name__ == "__main__":
     unittest.main()

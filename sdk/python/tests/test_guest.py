@@ -60,6 +60,11 @@ def guest(source: str, program: str, entry: str = "job", **others: str) -> dict:
 class Guest(unittest.TestCase):
     maxDiff = None
 
+    def test_files_in_src_keep_their_place(self):
+        rates = "import pathlib\nTAX = (pathlib.Path(__file__).parents[1] / 'rates/tax.txt').read_text()"
+        job = "import prices, windrow\n@windrow.task\ndef tax(): return prices.TAX"
+        self.assertEqual(guest(job, "out = run(task='tax')", **{"src/prices.py": rates, "rates/tax.txt": "21"}), "21")
+
     def test_describe_and_run(self):
         out = guest(
             """

@@ -116,6 +116,27 @@ class Unavailable(unittest.TestCase):
         failure = run("run(task='f'); out = json.loads(calls[-1][1])", job=job, **{"grpc/__init__.py": "", "grpc/inner.py": "import grpc._compiled"})
         self.assertEqual(failure["type"], "unavailable_package")
 
+    def test_package_whose_import_fails_gets_a_stand_in(self):
+        job = """
+            import sys, windrow
+            from windrow._standins import _unavailable
+            sys.path.append(__file__[:-6] + "site-packages")
+            with _unavailable.replacing_failed_imports():  # as for an application
+                from git import Repo
+                try:
+                    import lacking
+                except ImportError:
+                    lacking = None
+            windrow.task(name="ping")(lambda: ["pong", lacking])
+            windrow.task(name="branch")(lambda: Repo("."))
+        """
+        package = "try: open('/bin/no-git')\nexcept OSError as e: raise ImportError('failed to initialize') from e"
+        program = "_guest.describe(); out = [json.loads(calls[-1][1])['warnings'][0], run(task='ping'), run(task='branch')['message']]"
+        warning, pong, failure = guest(job, program, **{"site-packages/git.py": package})
+        self.assertEqual(pong, ["pong", None])
+        for text in (warning, failure):
+            self.assertRegex(text, "git cannot work .* at git.py:1: FileNotFoundError")
+
     def test_upload_names_the_tasks(self):
         warnings = run("_guest.describe(); out = json.loads(calls[-1][1])['warnings']")
         self.assertEqual(warnings, ["grpcio 1.2 cannot work in the sandbox: it needs threads. These tasks fail if they use it: late, plain"])

@@ -45,6 +45,7 @@ def load(entry: str, folder: str) -> None:
     if entry == airflow.__name__:
         load_dags(folder, {"folder": "."}).require_all()
         return
+    folder = _user_module.folder_of(entry, folder)
     for module in (entry, *_unimported.beside(entry, folder)):
         _user_module.load(module, folder)
     if airflow.is_used():

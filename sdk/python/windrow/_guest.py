@@ -16,7 +16,18 @@ import _windrow
 from . import _entry
 from ._checks import _blockers, _connects, _environment, _missing, _settings, _unimported
 from ._errors import DefinitionError, Fatal
-from ._sandbox import _failure, _libraries, _log, _manifest, _packages, _process, _renew, _run, _shared_files
+from ._sandbox import (
+    _failure,
+    _libraries,
+    _log,
+    _manifest,
+    _packages,
+    _process,
+    _renew,
+    _run,
+    _shared_files,
+    _user_module,
+)
 from ._schema import _json
 from ._standins import _botocore, _compiled, _refusal, _sentry, _site, _sockets, _unavailable
 from ._tasks import _host, _interrupt, _wait
@@ -51,6 +62,8 @@ def load() -> int:
     _packages.use()
     _refusal.optional = {kind: source.get(f"optional_{kind}s", []) for kind in _refusal.optional}
     _unavailable.install(os.path.dirname(_SOURCE), _refusal.optional["package"])
+    if "airflow" not in source:
+        _user_module.add_src(os.path.dirname(_SOURCE))
     if source.get("report"):
         return _load_report(source["entry"])
     _renew.watch()

@@ -109,3 +109,16 @@ def place(trace: TracebackType | None) -> str:
         if package(frame.f_code.co_filename) is None:
             found = position(frame.f_code.co_filename, line)
     return found
+
+
+def origin(error: BaseException) -> str:
+    """Returns the innermost cause of an error in one line, with the file and line that have raised it."""
+    seen = {id(error)}
+    while (cause := _cause(error)) is not None and id(cause) not in seen:
+        seen.add(id(cause))
+        error = cause
+    where = ""
+    for frame, line in traceback.walk_tb(error.__traceback__):
+        if package(frame.f_code.co_filename) not in ("", "_windrow_system"):
+            where = position(frame.f_code.co_filename.rpartition(_PACKAGES)[2], line)
+    return ": ".join(filter(None, [where, type(error).__name__, str(error).strip().partition("\n")[0][:200]]))

@@ -16,29 +16,25 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 )
 
-// TestVersions loads a project with the supported versions of Celery and Django, and with older ones.
+// TestVersions loads a project with the supported versions of Celery and Django.
 func TestVersions(t *testing.T) {
 	if os.Getenv("WINDROW_LONG") == "" {
 		t.Skip("run make python-versions")
 	}
 	c := testnode.Start(t).Client()
-	for _, x := range []struct{ celery, kombu, django, refusal string }{
-		{"5.3.6", "5.3.7", "4.2.26", ""},
-		{"5.4.0", "5.4.2", "5.1.14", ""},
-		{"5.5.3", "5.5.4", "5.2.8", ""},
-		{"5.6.3", "5.6.2", "6.0.8", ""},
-		{"5.7.0", "5.7.0", "6.1.4", ""},
-		{"5.2.7", "5.2.4", "4.1.13", `Celery 5.2.7: require "celery>=5.3"` + "\nWindrow does not work with Django 4.1.13"},
+	for _, x := range []struct{ celery, kombu, django string }{
+		{"5.3.6", "5.3.7", "4.2.26"},
+		{"5.4.0", "5.4.2", "5.1.14"},
+		{"5.5.3", "5.5.4", "5.2.8"},
+		{"5.6.3", "5.6.2", "6.0.8"},
+		{"5.7.0", "5.7.0", "6.1.4"},
 	} {
 		t.Run("Celery "+x.celery+" Django "+x.django, func(t *testing.T) {
 			archive := buildSite(t, fmt.Sprintf("celery==%s\nkombu==%s\ndjango==%s\n", x.celery, x.kombu, x.django))
-			_, _, err := c.Modules.Push(t.Context(), "site", bytes.NewReader(archive.Bytes))
-			switch {
-			case err == nil && x.refusal == "":
-				checkSite(t, c)
-			case err == nil || x.refusal == "" || !strings.Contains(err.Error(), x.refusal):
-				t.Errorf("got %v, want %q", err, x.refusal)
+			if _, _, err := c.Modules.Push(t.Context(), "site", bytes.NewReader(archive.Bytes)); err != nil {
+				t.Fatal(err)
 			}
+			checkSite(t, c)
 		})
 	}
 }

@@ -50,7 +50,8 @@ class Search:
         """Imports until that succeeds, or fails in a way that no placeholder helps."""
         while True:
             try:
-                load()
+                with _unavailable.replacing_failed_imports():
+                    load()
                 return
             except BaseException as e:  # also SystemExit
                 if not self._replace(e) or time.process_time() - self._started > _SECONDS:
@@ -146,4 +147,6 @@ def describe(error: BaseException) -> str:
             None, [_traceback.place(error.__traceback__), type(error).__name__, str(error), _environment.advice(error)]
         )
     )
-    return text if len(text) < 1000 else text[:1000] + " …"
+    text = text if len(text) < 1000 else text[:1000] + " …"
+    cause = _traceback.origin(error)
+    return text if cause in text or not error.__traceback__ else f"{text}\nThe cause is at {cause}"

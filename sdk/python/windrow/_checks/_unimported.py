@@ -33,6 +33,8 @@ def warnings(entry: str, folder: str) -> Iterator[str]:
         for name in sorted(files):
             path = os.path.relpath(os.path.join(parent, name), folder)
             module = path.removesuffix(".py").replace(os.sep, ".").removesuffix(".__init__")
+            if os.path.join(folder, "src") in sys.path and module not in sys.modules:
+                module = module.removeprefix("src.")
             if not name.endswith(".py") or module == entry or module in sys.modules:
                 continue
             if _defines(os.path.join(parent, name)):

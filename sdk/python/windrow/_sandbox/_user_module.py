@@ -11,6 +11,20 @@ import types
 from .. import _traceback
 
 
+def add_src(upload: str) -> None:
+    """Lets imports find the modules in the project's folder src, unless that is a package itself."""
+    src = os.path.join(upload, "src")
+    if os.path.isdir(src) and not os.path.exists(os.path.join(src, "__init__.py")):
+        sys.path.insert(sys.path.index(upload), src)
+
+
+def folder_of(entry: str, upload: str) -> str:
+    """Returns the folder from which a module is imported: that of the upload, or its src."""
+    src = os.path.join(upload, "src")
+    top = os.path.join(src, entry.partition(".")[0])
+    return src if src in sys.path and (os.path.isdir(top) or os.path.isfile(f"{top}.py")) else upload
+
+
 def load(entry: str, folder: str) -> None:
     """Imports a module from a folder. Other modules cannot import it if a standard module has the same name."""
     top = entry.partition(".")[0]

@@ -9,18 +9,23 @@ from __future__ import annotations
 import abc
 import ast
 import builtins
+import contextlib
 import dataclasses
 import functools
 import importlib.abc
 import importlib.machinery
+import importlib.metadata
 import importlib.util
 import json
 import os
+import re
 import sys
+import traceback
 import types
 from collections.abc import Iterator
 from typing import Any, NoReturn
 
+from .. import _traceback
 from .._errors import Fatal
 from .._traceback import package as package_of
 from . import _refusal
@@ -42,7 +47,7 @@ class Package:
     """Its Python files have been imported, and could not do without its compiled code."""
 
     def __str__(self) -> str:
-        return f"{self.package} {self.version} cannot work in the sandbox: {self.reason}"
+        return f"{self.package} {self.version}".rstrip() + f" cannot work in the sandbox: {self.reason}"
 
 
 packages: dict[str, Package] = {}
@@ -290,11 +295,73 @@ def install(folder: str, optional: list[str]) -> None:
         return
     with open(path, encoding="utf-8") as file:
         listed = [Package(**entry, optional=entry["package"] in optional) for entry in json.load(file)]
-    packages.update((module, package) for package in listed for module in package.modules)
-    _top_names.update(module.partition(".")[0] for module in packages)
+    for package in listed:
+        _add(package)
+
+
+def _add(package: Package) -> None:
+    if not _top_names:
+        _hook_imports()
+    packages.update(dict.fromkeys(package.modules, package))
+    _top_names.update(module.partition(".")[0] for module in package.modules)
+
+
+def _hook_imports() -> None:
     find_spec = importlib.util.find_spec
     importlib.util.find_spec = lambda name, package=None: (
         None if _is_replaced(name) else find_spec(name, package)
     )  # libraries choose with it
-    builtins.__import__ = _checked_import
+    if builtins.__import__ is not _replacing_import:  # which calls it, too
+        builtins.__import__ = _checked_import
     sys.meta_path.insert(1, _Finder())  # after the replacements that work
+
+
+@contextlib.contextmanager
+def replacing_failed_imports() -> Iterator[None]:
+    """Gives a stand-in to each installed package that the project's code cannot import within the block."""
+    builtins.__import__ = _replacing_import
+    try:
+        yield
+    finally:
+        if builtins.__import__ is _replacing_import:  # or the project has its own hook
+            builtins.__import__ = _checked_import if _top_names else _import
+
+
+def _replacing_import(name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0) -> Any:
+    earlier_warnings = len(_refusal.warnings)
+    try:
+        return _checked_import(name, globals, locals, fromlist, level)
+    except Exception as error:
+        top = name.partition(".")[0]
+        is_own = not level and package_of(sys._getframe(1).f_code.co_filename) is None
+        package = _failed_package(top, error) if is_own and _is_fault_of(top, error) else None
+        if not package:
+            raise
+    _add(package)
+    _replace(package)
+    _refusal.warnings[earlier_warnings:] = [f"{package}. Tasks fail if they use it"]
+    return _checked_import(name, globals, locals, fromlist)
+
+
+_FRAMEWORKS = ("celery", "django", "kombu")
+
+
+def _is_fault_of(top: str, error: Exception) -> bool:
+    """Reports whether a whole package has failed for a reason that the project cannot fix with a requirement or a setting."""
+    if top in sys.modules or top in _FRAMEWORKS or isinstance(error, (ModuleNotFoundError, KeyError, MemoryError)):
+        return False
+    involved = {package_of(frame.f_code.co_filename) for frame, _ in traceback.walk_tb(error.__traceback__)}
+    return None not in involved and type(error).__module__.partition(".")[0] not in _FRAMEWORKS
+
+
+def _failed_package(top: str, error: Exception) -> Package | None:
+    """Describes the installed package of a module, or returns None if the module belongs to none."""
+    spec = importlib.util.find_spec(top)
+    if not spec or "site-packages" not in str(spec.origin):
+        return None
+    name, version = top, ""
+    for found in importlib.metadata.packages_distributions().get(top, ()):
+        name, version = found, importlib.metadata.version(found)
+    name = re.sub(r"[-_.]+", "-", name).lower()
+    reason = f"its import fails on Python 3.14 for WebAssembly, at {_traceback.origin(error)}"
+    return Package(name, version, [top], reason, optional=name in _refusal.optional["package"], tried=True)

@@ -1,4 +1,4 @@
-"""Finds the hooks, dialects and decorators that the installed providers declare."""
+"""Finds the hooks, dialects, decorators and settings that the installed providers declare."""
 
 from __future__ import annotations
 
@@ -19,6 +19,15 @@ def _installed() -> dict[str, Any]:
 
 def _declared(section: str, key: str) -> dict[str, Any]:
     return {entry[key]: entry for provider in _installed().values() for entry in provider.data.get(section, ())}
+
+
+def default_setting(section: str, key: str) -> str | None:
+    """Returns the default that a provider declares for an option of Airflow's configuration, or None."""
+    for provider in _installed().values():
+        option = provider.data.get("config", {}).get(section, {}).get("options", {}).get(key, {})
+        if option.get("default") is not None:
+            return str(option["default"]).replace("{{", "{").replace("}}", "}")  # Airflow formats it
+    return None
 
 
 class _Dialect(NamedTuple):

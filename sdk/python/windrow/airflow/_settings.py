@@ -9,6 +9,7 @@ from typing import Any
 
 from .._schema import _json
 from .._tasks import _host
+from . import _providers
 from ._constants import NOTSET
 from ._exceptions import OTHERS, AirflowException, AirflowRuntimeError
 from ._placeholder import check_data
@@ -105,11 +106,18 @@ _DEFAULTS = {
 
 
 class _Configuration:
-    """Airflow's configuration: the environment variables AIRFLOW__SECTION__KEY, and a few defaults."""
+    """Airflow's configuration: the environment variables AIRFLOW__SECTION__KEY, a few of Airflow's defaults, and those of providers."""
 
     def get(self, section: str, key: str, fallback: Any = NOTSET, **_: Any) -> Any:
         name = f"{section.upper().replace('.', '_')}__{key.upper()}"
-        value = os.environ.get(f"AIRFLOW__{name}", _DEFAULTS.get(name, fallback))
+        value = os.environ.get(f"AIRFLOW__{name}", _DEFAULTS.get(name))
+        if value is None and section not in (
+            "core",
+            "scheduler",
+        ):  # each DAG reads these, and loading providers is slow
+            value = _providers.default_setting(section.lower(), key.lower())
+        if value is None:
+            value = fallback
         if value is NOTSET:
             raise OTHERS["AirflowConfigException"](
                 f"[{section}] {key} is not set: set AIRFLOW__{name} in [tool.windrow.env]"

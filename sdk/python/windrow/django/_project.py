@@ -11,6 +11,7 @@ from typing import Any
 
 from .._checks import _blockers
 from .._errors import DefinitionError
+from .._sandbox import _user_module
 from .._tasks import _task
 from . import _databases, _setup
 
@@ -20,7 +21,9 @@ _SETTINGS = re.compile(r"""DJANGO_SETTINGS_MODULE["']\s*,\s*["']([\w.]+)["']""")
 def load(folder: str) -> None:
     """Sets up Django, imports the modules with tasks, and prepares what the first query of each attempt needs."""
     if "DJANGO_SETTINGS_MODULE" not in os.environ:
-        os.environ["DJANGO_SETTINGS_MODULE"] = _settings(os.path.join(folder, "manage.py"))
+        os.environ["DJANGO_SETTINGS_MODULE"] = _settings(
+            os.path.join(_user_module.folder_of("manage", folder), "manage.py")
+        )
     _blockers.check_versions()
     _databases.install_drivers()
     import django

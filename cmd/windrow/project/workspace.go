@@ -1,0 +1,96 @@
+package project
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// withLocalPackages lets the requirements of a project take its own packages from their folders: the members of its uv
+// workspace, and those with a path in [tool.uv.sources]. An index must never be asked for them, because a stranger can
+// publish a package with the same name. A member also gets the versions in the workspace's lock file.
+func withLocalPackages(r requirements, p *pyproject) (requirements, error) {
+	root, folders, err := findWorkspace(r.dir)
+	if err != nil {
+		return r, err
+	}
+	isMember := folders[nameOf(p.Project.Name)] == r.dir
+	if isMember && filepath.Base(r.from) == pyprojectFile && exists(root, "uv.lock") {
+		locked, err := readLock(root, "uv.lock")
+		if err != nil {
+			return r, err
+		}
+		r.limits, r.lock = lockedLimits(locked), lockedVersions
+	}
+	if err := addSources(folders, r.dir, p); err != nil {
+		return r, err
+	}
+	for i := 0; i < len(r.lines); i++ { // the list grows by the local packages that the others need
+		m, dir := versionedLine.FindStringSubmatch(r.lines[i]), folders[nameOf(r.lines[i])]
+		if m == nil || dir == "" {
+			continue
+		}
+		r.lines[i] = strings.TrimSpace(m[1] + " @ " + fileURL(dir) + " " + m[3])
+		if !exists(dir, pyprojectFile) { // a wheel, or a package with only setup.py
+			continue
+		}
+		local, err := readPyproject(dir)
+		if err == nil {
+			err = addSources(folders, dir, &local)
+		}
+		if err != nil {
+			return r, fmt.Errorf("%s: %w", dir, err)
+		}
+		for _, line := range local.lines(choice{Extras: slices.Sorted(maps.Keys(local.Project.Extras))}) {
+			if folders[nameOf(line)] != "" {
+				r.add(line)
+			}
+		}
+	}
+	return r, nil
+}
+
+// findWorkspace returns the root of the uv workspace around a folder, and the folders of its members by their names.
+func findWorkspace(dir string) (root string, members map[string]string, err error) {
+	members = map[string]string{}
+	for root = dir; root != filepath.Dir(root); root = filepath.Dir(root) {
+		p, _ := readPyproject(root) // a broken file further up need not belong to the project
+		workspace, ok := p.Tool.UV["workspace"].(map[string]any)
+		if !ok {
+			continue
+		}
+		patterns, _ := workspace["members"].([]any)
+		for _, pattern := range append(patterns, ".") {
+			found, _ := filepath.Glob(filepath.Join(root, fmt.Sprint(pattern), pyprojectFile)) // an invalid pattern has no members
+			for _, file := range found {
+				member, err := readPyproject(filepath.Dir(file))
+				if err != nil {
+					return "", nil, fmt.Errorf("%s: %w", filepath.Dir(file), err)
+				}
+				members[nameOf(member.Project.Name)] = filepath.Dir(file)
+			}
+		}
+		return root, members, addSources(members, root, &p)
+	}
+	return "", members, nil
+}
+
+// addSources adds the packages to which the project in dir gives a path. It refuses a member that the workspace lacks.
+func addSources(folders map[string]string, dir string, p *pyproject) error {
+	sources, _ := p.Tool.UV["sources"].(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(sources)) {
+		source, _ := sources[name].(map[string]any)
+		if path, ok := source["path"].(string); ok {
+			if !filepath.IsAbs(path) {
+				path = filepath.Join(dir, path)
+			}
+			folders[nameOf(name)] = path
+		}
+		if source["workspace"] == true && folders[nameOf(name)] == "" {
+			return fmt.Errorf("pyproject.toml: %s is a member of a workspace, but no folder around the project has it: push from a complete checkout", name)
+		}
+	}
+	return nil
+}
