@@ -263,7 +263,7 @@ class Guest(unittest.TestCase):
             worker.BackgroundWorker = BackgroundWorker
             """,
         )
-        self.assertEqual(out, [["from the task"], ["connection:sentry.example"]])
+        self.assertEqual(out, [["from the task"], ["connection:sentry.example", "optional-host:sentry.example"]])
 
     def test_missing_environment_variables(self):
         out = guest(

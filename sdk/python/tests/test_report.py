@@ -71,7 +71,7 @@ class Celery(unittest.TestCase):
         self.assertIn("no task shop.nothing", parts["lost"][0])
         self.assertEqual(found["packages"], {"nowhere": "shop.py:1"})
         self.assertEqual(found["connections"], ["warehouse"])
-        self.assertIn("shop.py:14: seen loses this value", found["warnings"][0])
+        self.assertIn("shop.py:14: seen loses this value", found["warnings"][-1])
 
     def test_what_would_succeed_with_another_result(self):
         found = report(
