@@ -27,6 +27,11 @@ const (
 	// MaxDocument is the limit for one version of a document: a module's description, a
 	// workflow, a schedule, routes, a setting.
 	MaxDocument = MaxProposal * 3 / 4
+	// MaxModuleTasks is the limit for the declarations of a module's tasks as JSON. Its document has them compressed.
+	MaxModuleTasks = 4 << 20
+	// MaxStagedDocuments is the limit for the workflows and schedules of one upload together, without
+	// their graphs. They arrive in several commands, and one log entry stores all of them.
+	MaxStagedDocuments = 8 << 20
 	// MaxRunMeta is the limit for the parameters, labels and dates of a run.
 	MaxRunMeta = CommandSize / 2
 	// MaxOpenMeta is the limit for the same of all unfinished runs in a namespace, which

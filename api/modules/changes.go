@@ -38,18 +38,12 @@ const (
 
 // changesOf compares a checked upload with the current state.
 func (h *Handlers) changesOf(namespace string, m *submit.Module) ([]wire.ModuleChange, error) {
-	upload := &command.PutModule{}
-	for cmd, err := range m.Commands() {
-		if err != nil {
-			return nil, err
-		}
-		if put, ok := cmd.(*command.PutModule); ok {
-			upload = put
-		}
+	upload, err := m.Effects()
+	if err != nil {
+		return nil, err
 	}
 	var old wire.Module
 	if d, ok := h.backend.Document(command.KindModule, namespace, m.Info.Name, 0); ok {
-		var err error
 		if old, err = submit.ReadModule(&d); err != nil {
 			return nil, err
 		}

@@ -121,8 +121,19 @@ func (h *Handlers) moduleTooLarge(err error) error {
 		"any: wasm-strip), pass embedded data as input, or start windrowd with a larger --max-module", h.maxModule>>20)
 }
 
+// maxPageBytes ends a page of modules early. Quotas do not limit it, because they count compressed bytes.
+const maxPageBytes = 64 << 20
+
 // listModules lists the newest version of each module by name.
 func (h *Handlers) listModules(req *endpoint.Request) error {
+	size := 0
+	for i, d := range h.backend.Documents(command.KindModule, req.Namespace, req.After, req.Limit) {
+		size += submit.MaxModuleSize(&d)
+		if size > maxPageBytes {
+			req.Limit = i
+			break
+		}
+	}
 	return endpoint.SendDocuments(req, command.KindModule, func(d *command.Document) (wire.Module, bool, error) {
 		m, err := submit.ReadModule(d)
 		m.Parts, m.Import, m.Stopped = nil, nil, h.backend.ModuleStopped(d.Namespace, d.Name)

@@ -3,6 +3,8 @@ package command
 import (
 	"bytes"
 	"slices"
+
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // Kinds of documents.
@@ -157,6 +159,9 @@ type PutModule struct {
 	// Previous is the newest version of the module that the sender knew, 0 for none. If it
 	// is another one, the command is refused, because Delete may be wrong.
 	Previous uint32
+	// Stage has further workflows and schedules in this number of Parts, if they do not fit the command.
+	Stage queue.ID
+	Parts uint32
 }
 
 // PutWorkflow creates or updates a workflow together with its schedule, which has the same

@@ -123,6 +123,8 @@ type Stage struct {
 	// Runs holds parts of runs. A part with the id of the previous run
 	// continues it. Any other id starts a new run.
 	Runs []NewRun
+	// Documents holds workflows and schedules of a large upload. Only PutModule accepts them.
+	Documents []PutDocument
 	// Children is set if the runs are the children of an attempt, whose result accepts them. Stage is then
 	// the id of its task. They are independent: the result lists those that are refused, and the others stay.
 	// A part that is out of order drops the stage.

@@ -1,7 +1,6 @@
 package secret
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,8 +92,8 @@ func readManifest(r *reader, key documentKey) (*manifest, error) {
 	if !ok {
 		return nil, fmt.Errorf("module %s was deleted", key.name)
 	}
-	var stored wire.Module
-	if err := json.Unmarshal(d.Body, &stored); err != nil {
+	stored, err := submit.ReadModule(&d)
+	if err != nil {
 		return nil, errors.New("the module's manifest cannot be read")
 	}
 	m := &manifest{capabilities: map[string][]string{}, env: stored.Env, network: stored.Network, optional: stored.OptionalHosts, imported: stored.Import}

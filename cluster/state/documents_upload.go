@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/windrow-dev/windrow/cluster/catalog"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
@@ -19,11 +21,15 @@ type upload struct {
 
 // putModule stores a module with the workflows and schedules of its manifest, or nothing.
 func (dc *documents) putModule(c *command.PutModule) command.Result {
+	c, refused := dc.withStaged(c)
+	if refused != nil {
+		return *refused
+	}
 	newest := dc.newestOf(&c.Module)
 	if c.Previous != 0 && newest == nil || newest != nil && newest.Version != c.Previous {
 		return *command.Refuse(command.CodeConflict, "module_changed", c.Module.Name)
 	}
-	refused := dc.admitVersion(&c.Module, newest)
+	refused = dc.admitVersion(&c.Module, newest)
 	if refused == nil {
 		refused = dc.admitDocument(&c.Module, newest)
 	}
@@ -51,6 +57,28 @@ func (dc *documents) putModule(c *command.PutModule) command.Result {
 		dc.removeDeclared(&c.Delete[i])
 	}
 	return result
+}
+
+// withStaged returns an upload with the documents of its stage, and drops the stage.
+func (dc *documents) withStaged(c *command.PutModule) (*command.PutModule, *command.Result) {
+	if c.Parts == 0 {
+		return c, nil
+	}
+	g := dc.taskTable.stages[c.Stage]
+	if g == nil || g.dropped || g.accepted || g.parts != c.Parts || g.namespace != c.Module.Namespace {
+		return nil, command.Refuse(command.CodeStage, "workflow_incomplete")
+	}
+	whole := *c
+	whole.Workflows, whole.Schedules = slices.Clone(c.Workflows), slices.Clone(c.Schedules)
+	for i := range g.documents {
+		if d := &g.documents[i]; d.Kind == command.KindWorkflow {
+			whole.Workflows = append(whole.Workflows, *d)
+		} else {
+			whole.Schedules = append(whole.Schedules, *d)
+		}
+	}
+	dc.intake.drop(g)
+	return &whole, nil
 }
 
 // positionKept is the time in nanoseconds for which a removed workflow or schedule keeps its position.

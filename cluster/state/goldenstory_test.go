@@ -325,6 +325,7 @@ func (w *goldenWriter) uploads() {
 	w.attempt(c)
 	c.Previous, c.Schedules = 1, nil
 	c.Delete = []command.DeleteDocument{{Kind: command.KindSchedule, Namespace: storySpace, Name: "nightly"}}
+	w.do(stagedUpload(c, w.id()))
 	w.do(c)
 }
 

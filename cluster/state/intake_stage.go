@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -22,9 +23,10 @@ type stage struct {
 	accepted  bool
 	dropped   bool
 	expires   int64
-	key       [16]byte // hash of its idempotency key, zero for none
-	runs      []*run   // runs that have not started, ordered by id
-	order     uint64   // its place among the jobs
+	key       [16]byte              // hash of its idempotency key, zero for none
+	runs      []*run                // runs that have not started, ordered by id
+	order     uint64                // its place among the jobs
+	documents []command.PutDocument // of an upload
 }
 
 func (g *stage) place() uint64 { return g.order }
@@ -57,6 +59,9 @@ func (in *intake) stage(c *command.Stage) command.Result {
 	refused := in.admission.admitClientIDs(c.Namespace, &c.Calls, c.Runs)
 	if refused == nil {
 		refused = in.stageCalls(g, c)
+	}
+	if refused == nil {
+		refused = in.stageDocuments(g, c.Documents)
 	}
 	for i := range c.Runs {
 		if refused == nil {
@@ -143,6 +148,30 @@ func (in *intake) stageCalls(g *stage, c *command.Stage) *command.Result {
 		t.ensureExtra().stage = g
 		g.tasks = append(g.tasks, t)
 		in.entry.Spend()
+	}
+	return nil
+}
+
+// stageDocuments adds workflows and schedules of an upload. They are checked when their module arrives.
+func (in *intake) stageDocuments(g *stage, list []command.PutDocument) *command.Result {
+	total := 0
+	for i := range g.documents {
+		total += g.documents[i].Size()
+	}
+	for i := range list {
+		d := &list[i]
+		record := codec.Encode(d)
+		total += d.Size()
+		switch {
+		case len(record) > queue.MaxDocument:
+			return command.Refuse(command.CodeTooLarge, "document_too_large", d.Kind, d.Name, len(record)>>10, queue.MaxDocument>>10)
+		case total > queue.MaxStagedDocuments:
+			return command.Refuse(command.CodeTooLarge, "document_too_large", "upload with", d.Name, total>>10, queue.MaxStagedDocuments>>10)
+		}
+		in.entry.Put(keys.StagedDocument(g.id, len(g.documents)), record)
+		in.entry.Spend()
+		own, _ := codec.Decode[command.PutDocument](record) // a copy, which does not refer to the log entry
+		g.documents = append(g.documents, own)
 	}
 	return nil
 }
@@ -310,6 +339,9 @@ func (in *intake) stepStage(g *stage) bool {
 func (tt *taskTable) forgetStage(g *stage) {
 	delete(tt.stages, g.id)
 	tt.dirty.deletes = append(tt.dirty.deletes, keys.ByID(keys.KindStage, g.id))
+	for n := range g.documents {
+		tt.dirty.deletes = append(tt.dirty.deletes, keys.StagedDocument(g.id, n))
+	}
 }
 
 func (in *intake) stageChanged(g *stage) {
@@ -326,4 +358,17 @@ func (tt *taskTable) loadStage(b []byte) error {
 		expires: record.Expires, order: record.Order, key: record.Key,
 	}
 	return nil
+}
+
+// loadStagedDocument adds the next document to its stage. Their keys are in order.
+func (tt *taskTable) loadStagedDocument(key, b []byte) error {
+	var id queue.ID
+	copy(id[:], key[1:])
+	g := tt.stages[id]
+	if g == nil {
+		return fmt.Errorf("a document belongs to the unknown stage %s", id)
+	}
+	d, err := codec.Decode[command.PutDocument](slices.Clone(b))
+	g.documents = append(g.documents, d)
+	return err
 }

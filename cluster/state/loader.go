@@ -58,6 +58,7 @@ func (ld *loader) load(scan Scan) error {
 		{keys.KindDocument, func(k, v []byte) error { return ld.loadDocument(k, v, scan) }},
 		{keys.KindLimiter, ld.loadLimiter},
 		{keys.KindStage, func(_, v []byte) error { return ld.taskTable.loadStage(v) }},
+		{keys.KindStagedDocument, ld.taskTable.loadStagedDocument},
 		{keys.KindSession, func(_, v []byte) error { return ld.loadSession(v) }},
 		{keys.KindQueue, ld.loadQueue},
 		{keys.KindFlow, ld.loadFlow},

@@ -213,6 +213,33 @@ func TestPutModule_quota(t *testing.T) {
 	r.do(c)
 }
 
+// stagedUpload moves the documents of an upload to a stage.
+func stagedUpload(c *command.PutModule, stage queue.ID) *command.Stage {
+	part := &command.Stage{Namespace: c.Module.Namespace, Stage: stage, Documents: slices.Concat(c.Workflows, c.Schedules)}
+	c.Workflows, c.Schedules, c.Stage, c.Parts = nil, nil, stage, 1
+	return part
+}
+
+func TestPutModule_stagedDocumentsAppearWithTheModule(t *testing.T) {
+	r := newRig(t)
+	c := uploadOf("1", 1, childID(1))
+	part := stagedUpload(c, id(50))
+	if got := r.entry(c).Results[0]; got.Code != command.CodeStage {
+		t.Errorf("without its stage: %+v", got)
+	}
+	r.do(part)
+	r.reload()
+	if _, ok := r.schedule("nightly"); ok {
+		t.Error("a schedule exists before its module")
+	}
+	r.do(c)
+	r.do(&command.StartRun{Namespace: "default", Workflow: "flow", ID: childID(2)})
+	r.reload()
+	if _, ok := r.schedule("nightly"); !ok || r.sink[string(keys.StagedDocument(id(50), 0))] != nil {
+		t.Errorf("the schedule exists: %v; %d stages are left", ok, len(r.m.taskTable.stages))
+	}
+}
+
 func TestPutModule_rollbackKeepsPositionsAndPauses(t *testing.T) {
 	r := newRig(t)
 	r.do(uploadOf("1", 1, childID(1)))

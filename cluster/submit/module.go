@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -253,10 +255,54 @@ func contains(list []wire.ModuleWorkflow, name string) bool {
 	return slices.ContainsFunc(list, func(w wire.ModuleWorkflow) bool { return w.Name == name })
 }
 
+// moduleDoc is the body of a module's document.
+type moduleDoc struct {
+	wire.Module
+	// PackedTasks replaces a long list of tasks by its JSON in gzip. The thousands of tasks of a DAG folder differ in little but their names.
+	PackedTasks []byte `json:"packed_tasks,omitempty"`
+}
+
+func encodeModule(m *wire.Module) ([]byte, error) {
+	doc := moduleDoc{Module: *m}
+	tasks, err := json.Marshal(m.Tasks)
+	if len(tasks) > queue.MaxModuleTasks {
+		return nil, Refuse(wire.CodeTooLarge, "the manifest is too large: its %d tasks need %d KiB; the limit is %d KiB. Split the module",
+			len(m.Tasks), len(tasks)>>10, queue.MaxModuleTasks>>10)
+	}
+	if len(tasks) > command.MaxCommand {
+		doc.Tasks = nil
+		doc.PackedTasks, err = compress(tasks)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("write module document: %w", err)
+	}
+	return json.Marshal(&doc)
+}
+
+func decodeModule(body []byte) (wire.Module, error) {
+	var doc moduleDoc
+	if err := json.Unmarshal(body, &doc); err != nil || doc.PackedTasks == nil {
+		return doc.Module, err
+	}
+	tasks, err := decompress(doc.PackedTasks)
+	if err == nil {
+		err = json.Unmarshal(tasks, &doc.Tasks)
+	}
+	return doc.Module, err
+}
+
+// MaxModuleSize returns an upper bound for the size of a module's document after ReadModule has decompressed it.
+func MaxModuleSize(d *command.Document) int {
+	if bytes.Contains(d.Body, []byte(`"packed_tasks":`)) {
+		return len(d.Body) + queue.MaxModuleTasks
+	}
+	return len(d.Body)
+}
+
 // ReadModule decodes the document of a module.
 func ReadModule(d *command.Document) (wire.Module, error) {
-	var m wire.Module
-	if err := json.Unmarshal(d.Body, &m); err != nil {
+	m, err := decodeModule(d.Body)
+	if err != nil {
 		return m, fmt.Errorf("read document of module %s version %d: %w", d.Name, d.Version, err)
 	}
 	m.Name = d.Name

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"iter"
 	"slices"
 
@@ -16,7 +15,7 @@ import (
 
 // Commands returns the commands that upload the module. Only the last one changes anything that
 // users see: it stores the module with all of its workflows and schedules, or nothing. Those
-// before it bring large graphs.
+// before it bring large graphs, and the documents of a large upload.
 func (m *Module) Commands() iter.Seq2[command.Command, error] {
 	return func(yield func(command.Command, error) bool) {
 		upload, stages, err := m.command()
@@ -24,17 +23,44 @@ func (m *Module) Commands() iter.Seq2[command.Command, error] {
 			yield(nil, err)
 			return
 		}
+		if command.SizeOf(upload) > maxUpload {
+			stages = append(stages, stageDocuments(upload)...)
+		}
 		for _, stage := range stages {
 			if !yield(stage, nil) {
 				return
 			}
 		}
-		if len(upload.Workflows)+len(upload.Schedules)+len(upload.Delete) == 0 {
+		if len(upload.Workflows)+len(upload.Schedules)+len(upload.Delete) == 0 && upload.Parts == 0 {
 			yield(&upload.Module, nil)
 			return
 		}
 		yield(upload, nil)
 	}
+}
+
+// stageDocuments moves the workflows and schedules of an upload to the parts of a stage.
+func stageDocuments(upload *command.PutModule) (parts []*command.Stage) {
+	upload.Stage = NewID()
+	var part *command.Stage
+	size := 0
+	for _, d := range slices.Concat(upload.Workflows, upload.Schedules) {
+		more := command.SizeOf(&d)
+		if part == nil || size+more > command.MaxCommand {
+			part = &command.Stage{Namespace: upload.Module.Namespace, Stage: upload.Stage, Part: uint32(len(parts))}
+			parts, size = append(parts, part), 0
+		}
+		part.Documents = append(part.Documents, d)
+		size += more
+	}
+	upload.Workflows, upload.Schedules, upload.Parts = nil, nil, uint32(len(parts))
+	return parts
+}
+
+// Effects returns all that the upload stores and deletes, as one command. It can be too large for the log.
+func (m *Module) Effects() (*command.PutModule, error) {
+	upload, _, err := m.command()
+	return upload, err
 }
 
 // CheckModule returns what an upload would store, without a version.
@@ -61,9 +87,6 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 		return nil, nil, err
 	}
 	graphs := 0 // bytes of the graphs in the command
-	if len(m.workflows) > manyWorkflows {
-		graphs = command.MaxCommand
-	}
 	for _, w := range m.workflows {
 		size := w.graph.parts.size
 		put, stage, err := w.put(w.ifVersion, graphs+size <= command.MaxCommand)
@@ -80,26 +103,32 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 		upload.Schedules = append(upload.Schedules, *p.Command(v.LastTick))
 	}
 	upload.Delete = m.dropped()
-	if size := command.SizeOf(upload); size > queue.MaxProposal-uploadOverhead {
-		return nil, nil, Refuse(wire.CodeTooLarge, "the manifest is too large: with its %d workflows and %d schedules it needs %d KiB; the limit is %d KiB. "+
-			"Create some of them with PUT /v1/workflows and PUT /v1/schedules instead",
-			len(upload.Workflows), len(upload.Schedules), size>>10, (queue.MaxProposal-uploadOverhead)>>10)
-	}
-	return upload, stages, nil
+	return upload, stages, checkUploadSize(upload)
 }
 
-// manyWorkflows is the number of workflows above which their documents need all room in the command.
-const manyWorkflows = 250
+// checkUploadSize refuses an upload that is too large even if its documents are staged.
+func checkUploadSize(upload *command.PutModule) error {
+	if size := command.SizeOf(upload); size > queue.MaxStagedDocuments {
+		return Refuse(wire.CodeTooLarge, "the manifest is too large: its %d workflows and %d schedules need %d KiB; the limit is %d KiB. Split the module",
+			len(upload.Workflows), len(upload.Schedules), size>>10, queue.MaxStagedDocuments>>10)
+	}
+	last := &command.PutModule{Module: upload.Module, Delete: upload.Delete}
+	if upload.Module.Size() > queue.MaxDocument || command.SizeOf(last) > maxUpload {
+		return Refuse(wire.CodeTooLarge, "the manifest is too large: the list of its %d tasks and %d workflows needs %d KiB; the limit is %d KiB. Split the module",
+			len(upload.Module.Attributes.Tasks), len(upload.Workflows), command.SizeOf(last)>>10, queue.MaxDocument>>10)
+	}
+	return nil
+}
 
-// uploadOverhead is room for the envelope of a command in the log.
-const uploadOverhead = 1 << 10
+// maxUpload is the limit for the last command of an upload. It leaves room for its envelope in the log.
+const maxUpload = queue.MaxProposal - 1<<10
 
 // document returns the command for the module itself.
 func (m *Module) document() (put command.PutDocument, err error) {
 	info := m.Stored()
-	body, err := json.Marshal(&info)
+	body, err := encodeModule(&info)
 	if err != nil {
-		return put, fmt.Errorf("write module document: %w", err)
+		return put, err
 	}
 	put = command.PutDocument{Kind: command.KindModule, Namespace: m.namespace, Name: info.Name, Digest: info.Digest, Body: body, Blobs: []string{info.Digest}}
 	for _, p := range info.Parts {

@@ -96,7 +96,7 @@ func TestModule_sameScriptWithOtherTasks(t *testing.T) {
 func TestModule_largestManifest(t *testing.T) {
 	task := `{"task":".main","kwargs":{"a":"` + strings.Repeat("x", 50_000) + `"}}`
 	fits, refused := 0, 0
-	for _, n := range []int{3, 8, 9, 10, 11} {
+	for _, n := range []int{3, 9, 10, 11, 90} {
 		for _, kind := range []string{"workflows", "schedules"} {
 			c, s := newTestCluster(t)
 			workflows, schedules := map[string]string{}, map[string]string{}
@@ -246,5 +246,28 @@ func TestModule_largeDAGFolderFits(t *testing.T) {
 	}
 	if _, err := upload(t, c, s, moduleWith("sha256:1", workflows, nil)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestModule_thousandWorkflows(t *testing.T) {
+	c, s := newTestCluster(t)
+	m := moduleWith("sha256:1", nil, nil)
+	for i := range 1000 {
+		var steps []string
+		for n := range 5 {
+			task := fmt.Sprintf("daily_sales_report_%d.load_table_%d", i, n)
+			m.Tasks = append(m.Tasks, wire.ModuleTask{Name: task, Description: strings.Repeat("Loads a table. ", 10), Capabilities: []string{"connection:*"}})
+			steps = append(steps, fmt.Sprintf(`"step%d":{"task":".%s"}`, n, task))
+		}
+		definition := fmt.Appendf(nil, `{"schedule":"@daily","tasks":{%s}}`, strings.Join(steps, ","))
+		m.Workflows = append(m.Workflows, wire.ModuleWorkflow{Name: fmt.Sprint("w", i), Definition: definition})
+	}
+	if _, err := upload(t, c, s, m); err != nil {
+		t.Fatal(err)
+	}
+	d, _ := c.Document(command.KindModule, "default", "shop", 0)
+	stored, err := ReadModule(&d)
+	if err != nil || len(stored.Tasks) != len(m.Tasks) || !c.has(command.KindWorkflow, "w999") || !c.has(command.KindSchedule, "w999") {
+		t.Errorf("the module has %d tasks, or its last workflow is missing: %v", len(stored.Tasks), err)
 	}
 }

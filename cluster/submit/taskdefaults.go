@@ -116,7 +116,7 @@ func checkOptions(options wire.Call, l *Limits) error {
 }
 
 // maxManifest limits the bytes that a module declares for all of its tasks.
-const maxManifest = queue.MaxDocument
+const maxManifest = queue.MaxModuleTasks
 
 // checkDeclarations refuses a module whose tasks have invalid schemas or defaults.
 func (s *Submitter) checkDeclarations(m *wire.Module) error {

@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/gzip"
+
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -39,17 +40,21 @@ func ReadWorkflow(d *command.Document) (doc WorkflowDoc, err error) {
 	return doc, err
 }
 
-func (d *WorkflowDoc) setDefinition(text []byte) error {
+func (d *WorkflowDoc) setDefinition(text []byte) (err error) {
 	if len(text) < packedFrom {
 		d.Plain = text
 		return nil
 	}
+	d.Packed, err = compress(text)
+	return err
+}
+
+func compress(text []byte) ([]byte, error) {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	_, err := w.Write(text)
 	err = errors.Join(err, w.Close())
-	d.Packed = b.Bytes()
-	return err
+	return b.Bytes(), err
 }
 
 // Definition returns the definition as the user wrote it, as JSON.
@@ -57,7 +62,11 @@ func (d *WorkflowDoc) Definition() (json.RawMessage, error) {
 	if d.Packed == nil {
 		return d.Plain, nil
 	}
-	r, err := gzip.NewReader(bytes.NewReader(d.Packed))
+	return decompress(d.Packed)
+}
+
+func decompress(packed []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return nil, err
 	}

@@ -432,7 +432,7 @@ func lastWords(log []byte) string {
 
 const (
 	describeTimeout = 10 * time.Second
-	maxManifest     = 4 << 20
+	maxManifest     = 8 << 20
 )
 
 // ErrClosed reports that the host has been closed.

@@ -28,6 +28,7 @@ const (
 	KindQueue          = 'q' // fairness state of a queue
 	KindFlow           = 'v' // fairness state of one key in a queue
 	KindStage          = 'g' // stage of a large batch
+	KindStagedDocument = 'D' // workflow or schedule of a large upload, by its stage and number
 	KindLimiter        = 'c' // limiter by namespace, name and kind
 	KindBlob           = 'b' // blobs that an ended task references, by expiry and task id
 	KindRun            = 'u' // unfinished run by id
@@ -204,6 +205,11 @@ func Names(key []byte, n int) (names []string, rest []byte, ok bool) {
 // Document returns the key of a version of a document.
 func Document(d *command.Document) []byte {
 	return binary.BigEndian.AppendUint32(ByNames(KindDocument, d.Kind, d.Namespace, d.Name), d.Version)
+}
+
+// StagedDocument returns the key of the nth document of a stage.
+func StagedDocument(stage queue.ID, n int) []byte {
+	return binary.BigEndian.AppendUint32(ByID(KindStagedDocument, stage), uint32(n))
 }
 
 // LastVersion returns the key of a document's last version number. The next
