@@ -227,7 +227,7 @@ func (s *sedParser) transliteration(c *sedCommand) error {
 		return err
 	}
 	if strings.Contains(parts[0]+parts[1], `\`) {
-		return s.wrong("y takes no escapes here: use tr")
+		return s.wrong("y accepts no escapes here: use tr")
 	}
 	from, to := []rune(parts[0]), []rune(parts[1])
 	if len(from) != len(to) {

@@ -910,6 +910,8 @@ export interface Module {
   env?: Record<string, string>;
   /** `network` lists the public hosts that all tasks of the module ask for. */
   network?: string[];
+  /** `optional_hosts` lists the hosts that the module's tasks can do without. Trying one without a connection is an ordinary error, and does not fail the attempt. */
+  optional_hosts?: string[];
   /** `parts` lists the installed packages at the end of a source archive. The cluster stores each one once. Lists of modules omit it. */
   parts?: Blob[];
   /** `in_use_by` counts the references of unfinished tasks and runs to this version. A run can have several. */
