@@ -127,6 +127,9 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 		}
 		return &queue.Error{Type: queue.ErrSoftTimeout, Message: message, Trace: text(r.Trace)}
 	case frame.ExitTimeout:
+		if msg != "" { // a refusal, which another attempt would meet again
+			return &queue.Error{Type: queue.ErrTimeout, Message: "the task did not end after this error: " + msg, Retry: new(false)}
+		}
 		return &queue.Error{Type: queue.ErrTimeout, Message: tooLate(a)}
 	case frame.ExitCPU:
 		return &queue.Error{Type: queue.ErrCPUTimeout, Message: tooMuchCPU(a)}

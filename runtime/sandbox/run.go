@@ -219,7 +219,7 @@ func (r *runner) make(res *frame.Result) {
 		res.Output = r.stdout.b
 	}
 	if r.host.cancellation.timedOut(res) && !r.continuation.ends {
-		res.Exit, res.Output = frame.ExitTimeout, nil
+		res.Exit, res.Output, res.Message = frame.ExitTimeout, nil, nil
 	}
 	r.continuation.finish(res)
 	r.host.requests.addTo(res, r.host.cancellation.acknowledged)
@@ -481,6 +481,8 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 		r.trap(res, err)
 	}
 	switch {
+	case r.host.refusal != nil && res.Exit == frame.ExitTimeout:
+		res.Message = []byte(r.host.refusal.Message) // it stays a timeout, so that the callbacks for killed attempts run
 	case r.host.refusal != nil:
 		res.Exit, res.Message = frame.ExitFail, r.host.refusal.failure(r.host.failed)
 	case r.host.failed != nil && (res.Exit == frame.ExitOK || res.Exit == frame.ExitCode):

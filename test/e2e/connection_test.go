@@ -78,9 +78,9 @@ func TestConnections(t *testing.T) {
 		{"api", "/items?a=b", `POST /v1/items?a=b Bearer *** {"n":1}`},
 		{"api", "/data", "the response contains a credential"},
 		{"api", "/../admin", "leaves the connection's URL"},
-		{"unnamed", "/", `does not name connection "unnamed"`},
-		{"other", "/", "module caller is not allowed"},
-		{"missing", "/", `no connection "missing"`},
+		{"unnamed", "/", `failed: the task does not name connection "unnamed"`},
+		{"other", "/", "failed: module caller is not allowed"},
+		{"missing", "/", `failed: no connection "missing"`},
 		{"private", "/", "unreachable"},
 		{"server", "/v1/tasks", "unreachable"}, // refused although --egress-allow contains its address
 		{"worker", "/v1/tasks", "unreachable"},
@@ -94,7 +94,12 @@ func TestConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 		var text string
-		if err := json.Unmarshal(got.Result, &text); err != nil || !strings.Contains(text, x.want) || strings.Contains(text, token) {
+		if got.Error != nil && got.Error.Type == "no_connection" { // although the guest has handled the error
+			text = "failed: " + got.Error.Message
+		} else {
+			err = json.Unmarshal(got.Result, &text)
+		}
+		if err != nil || !strings.Contains(text, x.want) || strings.Contains(text, token) {
 			t.Errorf("%s%s: %s %s %+v, want %s", x.connection, x.path, got.State, got.Result, got.Error, x.want)
 		}
 	}

@@ -77,6 +77,7 @@ func checkRefusals(t *testing.T, n *inprocess.Node) {
 		t.Errorf("want one attempt, whose trace shows the call: got %+v, %v", done, err)
 	}
 	if !testing.Short() { // the sandbox ends it after the grace period
-		expect(t, answer(t, c, "careless.bare", `in_thread(lambda: _socket.socket().connect(("db", 5432)))`), "no_connection")
+		expect(t, answer(t, c, "careless.bare", `in_thread(lambda: _socket.socket().connect(("db", 5432)))`),
+			"timeout: the task did not end after this error: no connection for db")
 	}
 }

@@ -11,6 +11,7 @@ import types
 from collections.abc import Sequence
 from typing import Any
 
+from .._standins import _unavailable
 from .._traceback import package, position
 
 packages: dict[str, str] = {}
@@ -89,6 +90,8 @@ def _importer() -> str:
 
 def _has_handler(frame: types.FrameType) -> bool:
     if frame.f_code.co_filename.startswith("<frozen"):  # the import system, which raises what it catches
+        return False
+    if frame.f_globals is vars(_unavailable):  # its hooks do the same for a missing package
         return False
     return is_caught(frame.f_code, frame.f_lasti)
 
