@@ -27,10 +27,12 @@ func (h *Handlers) readCall(req *endpoint.Request, call *wire.Call) (body endpoi
 	switch {
 	case req.Has("task"):
 		body, said, err = h.readQuery(req, call)
+		err = adviseOnSize(err)
 	case req.IsForm():
 		body, said, err = h.readForm(req, call)
 	default:
 		body, err = req.Body(h.maxCall(), endpoint.CallTypes...)
+		err = adviseOnSize(err)
 		if err == nil {
 			err = decodeCall(&body, call)
 		}
@@ -39,6 +41,14 @@ func (h *Handlers) readCall(req *endpoint.Request, call *wire.Call) (body endpoi
 		body.Free()
 	}
 	return body, said, err
+}
+
+// adviseOnSize adds the remedies to the error about a call that is too large. It returns other errors unchanged.
+func adviseOnSize(err error) error {
+	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == wire.CodeTooLarge {
+		return submit.Refuse(refused.Code, "%s. Send large data as a file, or raise --max-value", refused.Detail)
+	}
+	return err
 }
 
 // maxCall returns the limit of a call in bytes. The input may have the full size, and the call around it needs some more.

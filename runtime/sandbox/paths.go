@@ -122,16 +122,21 @@ func (t *descriptors) resolve(c wasiCall, fd, path int, mode lookup) (place, err
 }
 
 // startOf returns the directory in which a guest's lookup begins. WASI has no working directory: C, Rust and Go all turn
-// "in.svg" into "/in.svg" before they call the host. So with inTmp, everything that the root lacks is looked up in /tmp.
+// "in.svg" into "/in.svg" before they call the host. So with inTmp, a lookup starts in /tmp, unless only the root has the
+// name. If both have it, /tmp wins: a file that an earlier step has shared must not hide one that the call names.
 func (f *files) startOf(base *node, path string) *node {
 	if !f.inTmp || base != f.root {
 		return base
 	}
 	first, _, _ := strings.Cut(path, "/")
-	if tmp := f.root.entries["tmp"]; tmp != nil && f.root.entries[first] == nil {
-		return tmp.node
+	tmp := f.root.entries["tmp"]
+	if tmp == nil || first == "tmp" {
+		return base
 	}
-	return base
+	if f.root.entries[first] != nil && tmp.node.entries[first] == nil {
+		return base
+	}
+	return tmp.node
 }
 
 // existing is like resolve, but the target must exist.

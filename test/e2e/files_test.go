@@ -111,10 +111,23 @@ func TestCallFiles(t *testing.T) {
 	for name, check := range map[string]func(*fileRig){
 		"outputs": checkOutputs, "stdout": checkExactStdout, "exit-codes": checkExitCodes, "env": checkCallEnv, "rejections": checkRejectedForms,
 		"idempotency": checkIdempotentForms, "access": checkFileAccess, "quota": checkFileQuota, "other-calls": checkFilesOfOtherCalls,
-		"steps": checkFilesOfSteps, "sharing": checkFilesWithSharing,
+		"steps": checkFilesOfSteps, "sharing": checkFilesWithSharing, "precedence": checkNamedFileHidesSharedOne,
 	} {
 		t.Run(name, func(t *testing.T) { check(newFileRig(t, n, name)) })
 	}
+}
+
+func TestLargeValue_errorNamesTheFlag(t *testing.T) {
+	t.Parallel()
+	r := newFileRig(t, inprocess.Start(t, "--max-value", "1MiB"), "limits")
+	large := strings.Repeat("1", 2<<20+1)
+	for _, path := range []string{"/v1/tasks", "/v1/tasks?task=copy.main"} {
+		a := r.node.Do("POST", path, strings.NewReader(large), "Content-Type: application/json", r.namespace)
+		if !strings.Contains(a.Problem.Detail, "--max-value") {
+			t.Errorf("%s: %d %s", path, a.Status, a.Body)
+		}
+	}
+	r.wantError(r.run(`"argv":["a","-"]`, "a", large).Error, "--max-value")
 }
 
 func checkOutputs(r *fileRig) {
@@ -321,6 +334,21 @@ func checkFilesOfSteps(r *fileRig) {
 		r.wantDownload(run.Tasks["join"].TaskID, "/stdout", "a\nb\na\nb\n\xff\x00\xff\x00")
 	}
 	r.wantError(r.runWorkflow(stepsWithFiles, "other", "").Error, "x.bin")
+
+	const withInput = `{task: copy.main, input: 7, files: {".": "${run.files}"}}`
+	for _, step := range []string{withInput, "{map: {over: [1], do: " + withInput + "}}"} {
+		r.wantError(r.runWorkflow("tasks: {a: "+step+"}", "stdin", "8").Error, "replaces the input")
+	}
+}
+
+func checkNamedFileHidesSharedOne(r *fileRig) {
+	run := r.runWorkflow(`
+share_files: true
+tasks:
+  first: {task: copy.main, input: shared, argv: ["-", in]}
+  second: {task: copy.main, after: [first], files: {in: "${run.files.a}"}, argv: [in, "-"]}
+`, "a", "named")
+	r.wantDownload(run.Tasks["second"].TaskID, "/stdout", "named")
 }
 
 func checkFilesWithSharing(r *fileRig) {

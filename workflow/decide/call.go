@@ -29,6 +29,12 @@ func (q *evaluation) begin() (*Decision, error) {
 			p.Args, p.Blob = nil, ""
 		}
 		made.ApplyTo(&p)
+		hasArguments := p.Input != nil || p.Args != nil || p.Kwargs != nil || p.Blob != ""
+		if hasArguments {
+			if err := checkNoStdin("files", made.Files); err != nil {
+				return nil, err
+			}
+		}
 	}
 	if q.Rules.Summary {
 		if err := q.summarize(&p); err != nil {

@@ -179,6 +179,8 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 		}
 		if plain {
 			made.Input = item
+		} else if err := checkNoStdin(field+".files", made.Files); err != nil {
+			return nil, err
 		}
 		text := written(&made)
 		if len(text) > queue.MaxInline {

@@ -108,6 +108,16 @@ func inputFiles(field string, object json.RawMessage) (json.RawMessage, error) {
 	return json.Marshal(digests)
 }
 
+// checkNoStdin checks the computed files of a call that has arguments. Whoever starts a run chooses the names of its files, and
+// must not be able to replace the input that the definition gives to a command. files can be nil.
+func checkNoStdin(field string, files json.RawMessage) error {
+	list, err := queue.ParseFiles(files)
+	if slices.ContainsFunc(list, func(f queue.File) bool { return f.Name == queue.StdinFile }) {
+		return fault(field, "the file stdin replaces the input of a command: leave out input, args and kwargs, or put the files into a folder")
+	}
+	return err
+}
+
 // expandSource returns a file, or the files of a folder.
 func expandSource(name string, source json.RawMessage) (files []queue.File, ok bool) {
 	if source[0] == '"' {
