@@ -37,8 +37,13 @@ func (o Options) forFailure(f failure) (Options, error) {
 	if f.durable == nil {
 		return Options{Version: o.Version}, nil
 	}
-	if o.Resume && !f.step.IsZero() && f.durable.ID != f.step {
+	isPart := !f.step.IsZero() && f.durable.ID != f.step
+	if isPart && o.Resume {
 		return o, submit.Refuse(wire.CodeConflict, "task %s is only a part of its step, such as an item of a map: retry it from the start", f.durable.ID)
+	}
+	if isPart && !o.FromStart {
+		return o, submit.Refuse(wire.CodeChoiceRequired, "the retry would call task %s from its first line, although it has already waited or committed. "+
+			"It is only a part of its step, and cannot resume: choose from_start (--from-start) to repeat its work", f.durable.ID)
 	}
 	return o.forTask(f.durable)
 }

@@ -68,6 +68,7 @@ type clearing struct {
 	options wire.Clear
 	module  string   // that options.Version refers to; empty for the workflow's module
 	resume  queue.ID // see command.ClearNodes
+	chosen  bool     // Options.forFailure has checked the consent that durable functions need
 	idem    *command.Idempotency
 }
 
@@ -186,6 +187,11 @@ func (r *Retrier) clear(req Request, v *workflow.RunProgress, c *clearing) (*wir
 	d, err := r.submitter.FindWorkflow(v.Namespace, v.Workflow, v.Version)
 	if err == nil { // otherwise the state machine refuses the command
 		if doc, err = submit.ReadWorkflow(&d); err != nil {
+			return nil, err
+		}
+	}
+	if !req.isRepeated() {
+		if err := checkDurableSteps(r.state, v, c); err != nil {
 			return nil, err
 		}
 	}

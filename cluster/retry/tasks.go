@@ -35,7 +35,7 @@ func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, o Options)
 	switch {
 	case err != nil:
 		return nil, err
-	case !f.parent.IsZero():
+	case !f.parent.IsZero() && f.durable == nil: // the retry of its run cannot offer the choice that a durable function needs
 		return nil, r.refuseChildRetry(req.Namespace, f)
 	case !f.step.IsZero():
 		return r.taskOfStep(req, f, o)
@@ -48,6 +48,9 @@ func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, o Options)
 
 // taskOfStep retries one task of a workflow run.
 func (r *Retrier) taskOfStep(req Request, f failure, o Options) (*wire.TaskRetry, error) {
+	if err := (durableSiblings{}).addTo(&f, r.state, req.Namespace); err != nil {
+		return nil, err
+	}
 	cleared, err := r.retryStep(req, f, o, false, req.Idempotency)
 	switch {
 	case errors.Is(err, errStepReplaced):
@@ -111,7 +114,11 @@ func (r *Retrier) Tasks(ctx context.Context, req Request, s *Selection) (*wire.R
 	}
 	var standalone, created []queue.ID
 	var ofSteps []failure
+	siblings := durableSiblings{}
 	for _, f := range found.failures {
+		if err := siblings.addTo(&f, r.state, req.Namespace); err != nil {
+			return nil, err
+		}
 		if _, err := s.forFailure(f); err != nil { // before any step is cleared
 			return nil, err
 		}
@@ -269,7 +276,7 @@ func (r *Retrier) retryStep(req Request, f failure, o Options, dryRun bool, idem
 	if err != nil {
 		return nil, err
 	}
-	c := &clearing{nodes: nodes, named: v.Nodes[n].Name, options: wire.Clear{Version: o.Version, DryRun: dryRun}, module: f.module, idem: idem}
+	c := &clearing{nodes: nodes, named: v.Nodes[n].Name, options: wire.Clear{Version: o.Version, DryRun: dryRun}, module: f.module, chosen: true, idem: idem}
 	if o.Resume {
 		c.resume, c.module = f.step, f.durable.Spec.Module
 	}

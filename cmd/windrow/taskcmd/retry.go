@@ -110,7 +110,7 @@ const shownLogLines = 30
 // It leaves out the line and the log if the user may not read them.
 func (g *Group) explainChoice(ctx context.Context, c *windrow.Client, id string, refusal error) error {
 	t, err := c.Tasks.Get(ctx, id)
-	if err != nil || t.ResumePoint == nil { // the refusal names the function, which is a parent of this task
+	if err != nil || t.ResumePoint == nil { // the refusal names the function, which is a parent or a sibling of this task
 		return refusal
 	}
 	point := t.ResumePoint

@@ -67,6 +67,7 @@ func TestDurableFunctions_behaveLikeOrdinaryCode(t *testing.T) {
 			}
 		})
 	}
+	t.Run("repair", func(t *testing.T) { checkRepairNeedsConsent(t, c) })
 	t.Run("fix", func(t *testing.T) { checkFixReachesWaitingWork(t, c) })
 }
 

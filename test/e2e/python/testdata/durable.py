@@ -195,3 +195,10 @@ def outlives_push():
 @workflow
 def queued():
     return version(1)
+
+
+@task
+def fails(waits):
+    if waits:
+        sleep(0)
+    raise ConnectionError("down")
