@@ -69,6 +69,7 @@ const failing = `from windrow import context, sleep, task
 def transfer():
     first = context.task_id
     sleep(0)
+    print("sent the invoice")
     assert context.attempt == 1
     return first
 `;
@@ -85,6 +86,7 @@ test('The retry of a durable function asks where to continue', async (t) => {
   await page.getByRole('button', { name: 'Retry', exact: true }).click();
   const dialog = page.getByRole('dialog', { name: 'Retry bank.transfer?' });
   await dialog.getByText('bank.py:5 in transfer').waitFor();
+  await dialog.getByText(/^Log: .*sent the invoice/).waitFor();
   await dialog.getByRole('radio', { name: /^Resume/ }).check();
   await accessible(page, 'the choice of a retry');
   await shoot(page, 'resume');

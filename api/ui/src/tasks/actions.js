@@ -9,6 +9,9 @@ import { toasts } from '../base/toasts.svelte.js';
 // Number of tasks that a preview names.
 const NAMED = 8;
 
+// Number of lines of a failed attempt's log that a preview shows.
+const LOG_LINES = 30;
+
 // The two ways to retry a durable function that has waited or committed.
 const RESUME = {
   label: 'Resume from the last wait or commit, with the old code',
@@ -120,13 +123,13 @@ async function sendRetry(task, body) {
   }
 }
 
-// Without a resume point of its own, the task is the child of a durable function that would run again.
+// Without a resume point of its own, the task is the child or a sibling of a durable function that would run again.
 function askHowToRetry(task) {
   const point = task.resume_point;
   const resumable = !point || Date.parse(point.until) > Date.now();
   ask({
     title: `Retry ${task.task}?`,
-    text: `${point ? 'This function' : 'Its parent'} has already waited or committed. A retry does not undo what its error handlers and finally blocks have done.`,
+    text: `${point ? 'This function' : 'Another task that would run again'} has already waited or committed. A retry does not undo what its error handlers and finally blocks have done.`,
     preview: point && resumable && (() => describeResumePoint(task, point)),
     choices: resumable ? [RESUME, FROM_START] : [FROM_START],
     command: `windrow task retry ${brief(task.id)}`,
@@ -136,17 +139,24 @@ function askHowToRetry(task) {
 }
 
 async function describeResumePoint(task, point) {
-  // Reading the stack needs a permission of its own.
+  // The stack and the log are left out if the user may not read them.
   const stack = point.waited && (await client.get(`tasks/${encodeURIComponent(task.id)}/stack`).catch(() => undefined));
   const frame = stack?.frames?.at(-1);
+  const log = await lastLogLines(task).catch(() => []);
   return [
     point.committed
       ? 'It would resume right after its last exactly_once commit'
       : 'It would resume at its last wait, which returns the same answer as before',
     frame && `Last wait: ${frame.file}:${frame.line} in ${frame.function}: ${frame.code}`,
     point.started_children && 'It has started other tasks. Those after the resume point would start again',
+    ...log.map((line) => `Log: ${line}`),
     `Then it failed with ${task.error.type}: ${task.error.message.split('\n')[0]}`,
   ].filter(Boolean);
+}
+
+async function lastLogLines({ id, attempt }) {
+  const answer = await client.fetch(`tasks/${encodeURIComponent(id)}/logs`, { query: { attempt } });
+  return (await answer.text()).split('\n').filter(Boolean).slice(-LOG_LINES);
 }
 
 /** dismiss removes failures from Home after a question. which is {ids} or {cause, last_at}. */
@@ -167,18 +177,20 @@ export function dismiss(which, count, done) {
 
 /** revokeTasks stops tasks that have not ended, after a question. */
 export function revokeTasks(list, done) {
-  const runs = list.filter((t) => t.state === 'started' || t.state === 'received').length;
+  // Terminating would skip the clean-up of a function that has waited.
+  const cleansUp = list.some((t) => t.resumes || t.state === 'deferred');
+  const terminate = !cleansUp && list.some((t) => t.state === 'started' || t.state === 'received');
+  const effect = terminate
+    ? 'A task that runs will be stopped immediately, without a clean-up, and its progress is lost.'
+    : 'A task that runs continues to its next wait or its end. A function that waits is cancelled, and can clean up.';
   ask({
     title: `Revoke ${list.length === 1 ? list[0].task : many(list.length, 'task')}?`,
-    text: `A task that runs will be stopped immediately, and its progress is lost. ${list.some((t) => t.run_id) ? 'This also affects the later steps of its run. ' : ''}You cannot undo this. To run a task later, submit it again.`,
-    command: `windrow task revoke ${runs ? '--terminate ' : ''}${list.map((t) => brief(t.id)).join(' ')}`,
+    text: `${effect} ${list.some((t) => t.run_id) ? 'This also affects the later steps of its run. ' : ''}You cannot undo this. To run a task later, submit it again.`,
+    command: `windrow task revoke ${terminate ? '--terminate ' : ''}${list.map((t) => brief(t.id)).join(' ')}`,
     action: 'Revoke',
     danger: true,
     run: async () => {
-      // Without terminate, a function that has waited can clean up.
-      await Promise.all(
-        list.map((t) => client.post(`tasks/${encodeURIComponent(t.id)}/revoke`, { terminate: runs > 0 || !t.resumes })),
-      );
+      await Promise.all(list.map((t) => client.post(`tasks/${encodeURIComponent(t.id)}/revoke`, { terminate })));
       report(`Revoked ${many(list.length, 'task')}`);
       done?.();
     },
