@@ -30,12 +30,20 @@ func TestItems_expireWithTheirWorkflowRun(t *testing.T) {
 			t.Fatalf("the run is stored: %v, its item: %v, and the result: %v", run, task, r.m.Referenced(blob))
 		}
 	}
+	wantUndeletable := func() { // the workflow run still holds the item's blobs, and releases them when it ends
+		t.Helper()
+		if refused := r.delete(&command.DeleteFinished{Tasks: []command.FinishedTask{{ID: item.ID, Attempts: 1}}}); len(refused) != 1 {
+			t.Error("the item was deleted while its workflow was running")
+		}
+	}
+	wantUndeletable()
 	wantAfter(1000*24*3600e9, true)
 	r.finish(r.do(&command.Decide{ID: node, Resumes: 2, Outcome: queue.Outcome{OK: true}}).Effects.Assigned)
 	for range 2 { // a repair keeps them until the run ends again
 		r.want(1, workflow.Success)
 		wantAfter(ttl-1, true)
 		again := r.clear(1, 1)
+		wantUndeletable()
 		r.now += 2 * ttl
 		r.entry(&command.Continue{})
 		r.finish(again)
