@@ -48,10 +48,28 @@ func (c *cancellation) acknowledge(h Host) string {
 	return cause
 }
 
-// explains reports whether a handler's error only passes the cancellation on.
+// explains reports whether a handler's error passes the cancellation on.
 func (c *cancellation) explains(err error) bool {
 	cause := c.received()
 	return cause != "" && (errors.Is(err, ErrCancelled) || errors.Is(err, contextError(cause)))
+}
+
+// otherErrors returns what remains of an error without the cancellation, or nil. A handler often
+// joins the error of its clean-up with the one that has caused it, and that failure must not get lost.
+func (c *cancellation) otherErrors(err error) error {
+	if !c.explains(err) {
+		return err
+	}
+	var joined interface{ Unwrap() []error }
+	if !errors.As(err, &joined) {
+		return nil
+	}
+	parts := joined.Unwrap()
+	others := make([]error, len(parts))
+	for i, part := range parts {
+		others[i] = c.otherErrors(part)
+	}
+	return errors.Join(others...)
 }
 
 func contextError(cause string) error {

@@ -106,6 +106,9 @@ func recovered(t handler, ctx *Context) (out []byte, err error) {
 	if !ctx.cancellation.explains(err) {
 		return out, err
 	}
+	if others := ctx.cancellation.otherErrors(err); others != nil {
+		return nil, others
+	}
 	if ctx.cancellation.received() != abi.CancelledTimeout {
 		_ = ctx.Sleep(0) // stores the clean-up's changes of the state, which a failure would drop
 	}

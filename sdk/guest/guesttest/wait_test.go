@@ -49,3 +49,14 @@ func TestWaitAny_keepsTheOtherResults(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+var _ = guest.Handle("refunds", func(ctx *guest.Context, _ struct{}) (int, error) {
+	err := ctx.Sleep(time.Hour)
+	return 0, fmt.Errorf("order 7: %w", errors.Join(err, guest.Errorf("refund", "the bank is down")))
+})
+
+func TestCancellation_doesNotHideAFailedCleanup(t *testing.T) {
+	if a := guesttest.Run(t, "refunds", nil, guesttest.Revoked()); !a.FailedWith("refund") {
+		t.Errorf("got %+v", a.Failure)
+	}
+}
