@@ -126,7 +126,8 @@ func (g *Group) explainChoice(ctx context.Context, c *windrow.Client, id string,
 	if stack, err := c.Tasks.Stack(ctx, id); err == nil {
 		text.WriteString("Its last wait:\n")
 		for _, f := range stack.Frames {
-			fmt.Fprintf(&text, "  %s:%d in %s: %s\n", f.File, f.Line, f.Function, f.Code)
+			line := fmt.Sprintf("  %s:%d in %s: %s", f.File, f.Line, f.Function, f.Code)
+			fmt.Fprintln(&text, strings.TrimSuffix(line, ": ")) // only Python's frames have code
 		}
 	}
 	text.WriteString("Its last attempt:\n")

@@ -147,7 +147,7 @@ async function describeResumePoint(task, point) {
     point.committed
       ? 'It would resume right after its last exactly_once commit'
       : 'It would resume at its last wait, which returns the same answer as before',
-    frame && `Last wait: ${frame.file}:${frame.line} in ${frame.function}: ${frame.code}`,
+    frame && `Last wait: ${frame.file}:${frame.line} in ${frame.function}${frame.code ? `: ${frame.code}` : ''}`,
     point.started_children && 'It has started other tasks. Those after the resume point would start again',
     ...log.map((line) => `Log: ${line}`),
     `Then it failed with ${task.error.type}: ${task.error.message.split('\n')[0]}`,
