@@ -39,6 +39,7 @@ func TestDurableFunctions_behaveLikeOrdinaryCode(t *testing.T) {
 		{call: wire.Call{Task: "renews"}, end: "success null", events: "last"},
 		{wire.Call{Task: "parent_of_two"}, "began, began", "revoked revoked", "began, began, child undone, child undone, parent undone"},
 		{wire.Call{Task: "parent_of_blocked"}, "began", "revoked revoked", "began, undone, parent undone"},
+		{wire.Call{Task: "parent_with_task_group"}, "began", "revoked revoked", "began, child undone"},
 		{wire.Call{Task: "cleanup_fails"}, "began", "failure ConnectionError", "began"},
 		{call: wire.Call{Task: "blocks", Timeout: limit}, end: "failure timeout", events: "began, undone"},
 		{call: wire.Call{Task: "guarded", TotalTimeout: limit}, end: "failure timeout", events: "began, child undone"},

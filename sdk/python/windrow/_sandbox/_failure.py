@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import errno
 import json
@@ -50,11 +51,18 @@ def describe(error: BaseException, task: Task[Any, Any] | None = None) -> dict[s
     return failure
 
 
+def _is_cancellation(error: BaseException) -> bool:
+    """Tells whether an exception only passes Cancelled on. A TaskGroup wraps it in a group."""
+    if sys.version_info >= (3, 11) and isinstance(error, builtins.BaseExceptionGroup):
+        return all(map(_is_cancellation, error.exceptions))
+    return isinstance(error, Cancelled)
+
+
 def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
     """Ends the attempt with an exception. It returns the result of the entry point."""
     if isinstance(error, SystemExit) and not error.code:
         return 0
-    if isinstance(error, Cancelled) and _wait.function.is_cancelled:
+    if _is_cancellation(error) and _wait.function.is_cancelled:
         return 0  # so that its changes of the state count. The cluster knows why it was cancelled
     failure = describe(error, task)
     if advice := _user_module.advice(error) or (

@@ -31,6 +31,15 @@ def guarded(asset, name="child"):
 
 
 @task
+async def parent_with_task_group(asset):
+    async def child():
+        await guarded.delay(asset)
+
+    async with asyncio.TaskGroup() as group:
+        group.create_task(child())
+
+
+@task
 def raises_after_delay(asset):
     say.delay(asset, "shipped")
     raise ValueError("a bad order")
