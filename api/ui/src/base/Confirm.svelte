@@ -20,7 +20,8 @@
   <form class="dialog-form" onsubmit={agree}>
     {#if shown?.preview}
       {#if confirmation.preview}
-        <ul>
+        <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+        <ul tabindex="0">
           {#each confirmation.preview as line, i (i)}<li>{line}</li>{/each}
         </ul>
       {:else if !confirmation.fault}
