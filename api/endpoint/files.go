@@ -33,15 +33,16 @@ func (req *Request) IsForm() bool {
 	return bytes.EqualFold(contentType[:min(len(contentType), len(wire.TypeForm))], []byte(wire.TypeForm))
 }
 
-// ReadForm streams the files of a multipart body to a majority of servers. limit is for the JSON part, in bytes. If the
-// request fails later, nothing references the blobs, so they are deleted. The caller then calls Start.
-func ReadForm(req *Request, submitter *submit.Submitter, limit int64) (*Form, error) {
+// ReadForm streams the files of a multipart body to a majority of servers. limit is for the JSON part, in bytes, and advice
+// ends the error about a larger one. If the request fails later, nothing references the blobs, so they are deleted.
+// The caller then calls Start.
+func ReadForm(req *Request, submitter *submit.Submitter, limit int64, advice string) (*Form, error) {
 	_, params, _ := mime.ParseMediaType(req.Header(fiber.HeaderContentType))
 	boundary := params["boundary"]
 	if boundary == "" {
 		return nil, submit.Refuse(wire.CodeBadRequest, "the Content-Type of the form has no boundary: let your HTTP client set this header")
 	}
-	r := formReader{req: req, submitter: submitter, maxJSON: limit, left: submitter.Limits().Files}
+	r := formReader{req: req, submitter: submitter, maxJSON: limit, advice: advice, left: submitter.Limits().Files}
 	maxBody := r.left + limit + FormOverhead
 	if int64(req.HTTP.Request().Header.ContentLength()) > maxBody {
 		return nil, r.filesTooLarge()
@@ -84,7 +85,8 @@ type formReader struct {
 	req       *Request
 	submitter *submit.Submitter
 	maxJSON   int64
-	left      int64 // bytes for further files
+	advice    string // for a JSON part above maxJSON
+	left      int64  // bytes for further files
 }
 
 func (r *formReader) read(form *Form, body io.Reader, boundary string) error {
@@ -121,7 +123,8 @@ func (r *formReader) readPart(form *Form, part *multipart.Part) error {
 	case form.files[name] != "" || isJSON && form.JSON.Bytes != nil:
 		return submit.Refuse(wire.CodeBadRequest, "the form has two parts named %q: give each file its own name", Clip(name))
 	case isJSON:
-		return form.JSON.fill(&partReader{part, r.maxJSON, tooLarge(r.maxJSON)}, r.maxJSON)
+		exceeded := submit.Refuse(wire.CodeTooLarge, "the part %q is larger than %d bytes. %s", name, r.maxJSON, r.advice)
+		return form.JSON.fill(&partReader{part, r.maxJSON, exceeded}, r.maxJSON)
 	case len(form.files) == queue.MaxFiles:
 		return submit.Refuse(wire.CodeTooLarge, "the form has more than %d files: pack them into an archive", queue.MaxFiles)
 	}

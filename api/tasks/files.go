@@ -14,7 +14,7 @@ import (
 
 // readForm reads a call with its files. fingerprint identifies the files for the idempotency key.
 func (h *Handlers) readForm(req *endpoint.Request, call *wire.Call) (body endpoint.Body, fingerprint []byte, err error) {
-	form, err := endpoint.ReadForm(req, h.submitter, h.maxCall())
+	form, err := endpoint.ReadForm(req, h.submitter, h.maxCall(), sizeAdvice)
 	if err != nil {
 		return body, nil, err
 	}

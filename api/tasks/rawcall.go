@@ -43,10 +43,12 @@ func (h *Handlers) readCall(req *endpoint.Request, call *wire.Call) (body endpoi
 	return body, said, err
 }
 
+const sizeAdvice = "Send large data as a file, or raise --max-value"
+
 // adviseOnSize adds the remedies to the error about a call that is too large. It returns other errors unchanged.
 func adviseOnSize(err error) error {
 	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == wire.CodeTooLarge {
-		return submit.Refuse(refused.Code, "%s. Send large data as a file, or raise --max-value", refused.Detail)
+		return submit.Refuse(refused.Code, "%s. %s", refused.Detail, sizeAdvice)
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func (h *Handlers) readStart(req *endpoint.Request, in *wire.WorkflowStart) erro
 	if !req.IsForm() {
 		return req.Decode(in)
 	}
-	form, err := endpoint.ReadForm(req, h.submitter, endpoint.SmallLimit)
+	form, err := endpoint.ReadForm(req, h.submitter, endpoint.SmallLimit, "Send large data as a file")
 	if err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func TestReadme(t *testing.T) {
 
 	expect("Ctrl-C")
 	shell.Check("README.md", "## Run a workflow on a cluster", "## What you can rely on")
-	for _, guide := range []string{"modules", "tasks", "queues", "canvas", "workflows", "schedules", "backfills", "assets"} {
+	for _, guide := range []string{"modules", "tasks", "files", "durable-functions", "queues", "canvas", "workflows", "schedules", "backfills", "assets"} {
 		shell.Check("docs/"+guide+".md", "## Try it with curl", "\n## ")
 	}
 	fmt.Fprintln(keyboard)

@@ -127,6 +127,11 @@ func TestLargeValue_errorNamesTheFlag(t *testing.T) {
 			t.Errorf("%s: %d %s", path, a.Status, a.Body)
 		}
 	}
+	form := "--b\r\nContent-Disposition: form-data; name=call\r\n\r\n" + large + "\r\n--b--\r\n"
+	a := r.node.Do("POST", "/v1/tasks", strings.NewReader(form), "Content-Type: multipart/form-data; boundary=b", r.namespace)
+	if !strings.Contains(a.Problem.Detail, "--max-value") {
+		t.Errorf("a form: %d %s", a.Status, a.Body)
+	}
 	r.wantError(r.run(`"argv":["a","-"]`, "a", large).Error, "--max-value")
 }
 
