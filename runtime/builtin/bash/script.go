@@ -53,11 +53,11 @@ func (s *script) run(ctx context.Context, text string, params ...string) (int, e
 		return 0, err
 	}
 	err = runner.Run(ctx, file)
+	if err != nil && ctx.Err() != nil {
+		return 0, ctx.Err() // the exit code of an interrupted command is not the script's answer
+	}
 	if code, ok := errors.AsType[interp.ExitStatus](err); ok {
 		return int(code), nil
-	}
-	if ctx.Err() != nil {
-		err = ctx.Err()
 	}
 	return 0, err
 }
