@@ -122,7 +122,7 @@ func TestUploadIsRefused(t *testing.T) {
 		{[]wire.ModuleTask{{Name: "send", Params: []byte(`{"type":"nonsense"}`)}}, "params.type"},
 		{[]wire.ModuleTask{{Name: "send", Params: []byte(`{"$ref":"file:///etc/passwd"}`)}}, "cannot be loaded"},
 		{[]wire.ModuleTask{{Name: "send", Defaults: []byte(`{"memory":"1TiB"}`)}}, "memory"},
-		{slices.Repeat([]wire.ModuleTask{{Name: "send", Params: []byte(`{"title":"` + strings.Repeat("x", 60<<10) + `"}`)}}, 20), "in total"},
+		{slices.Repeat([]wire.ModuleTask{{Name: "send", Params: []byte(`{"title":"` + strings.Repeat("x", 60<<10) + `"}`)}}, 70), "in total"},
 	} {
 		for i := range c.offered {
 			c.offered[i].Name += strconv.Itoa(i)

@@ -46,7 +46,7 @@ func TestRecords_showAndRepeatAFunction(t *testing.T) {
 		do("", "task replay "+id, cli.ExitRefused, "no failed attempt")
 		do("", "task signal "+id+" paid 0", cli.ExitOK)
 		do("", "task wait "+id, cli.ExitFailed)
-		do("", "task stack "+id, cli.ExitRefused, "does not wait")
+		do("", "task stack "+id, cli.ExitOK, "seen.py:23 in pay") // where it would resume
 		do("", "variable put price 1", cli.ExitOK)
 		log := do("", "task logs "+id, cli.ExitOK, "luck")
 		do("up\np price, token\np variable('other')\nprint(6 * 111);; continue", "task replay "+id, cli.ExitFailed,

@@ -42,7 +42,7 @@ func TestBuiltin_matchesItsManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range is.Tasks { // without the white space of the file
-		for _, text := range []*json.RawMessage{&is.Tasks[i].Params, &is.Tasks[i].Defaults} {
+		for _, text := range []*json.RawMessage{&is.Tasks[i].Params, &is.Tasks[i].Result, &is.Tasks[i].Defaults} {
 			*text = compact(t, *text)
 		}
 	}

@@ -78,19 +78,21 @@ func (c *fakeCluster) finish(t *testing.T, first *Attempt) {
 		case r := <-submit(c.h, new(next)):
 			o = r.Outcome
 		}
-		if !o.OK && (!c.faults || o.Error.Type != queue.ErrOutage) {
+		if !o.OK && c.faults && o.Error.Type == queue.ErrOutage {
+			continue // the cluster postpones the task, and the next attempt requests the same children
+		}
+		if !o.OK {
 			t.Fatalf("%+v\n%s", o.Error, o.Log)
 		}
 		c.children += int64(len(o.Children))
 		if len(o.State) > 0 {
 			c.added += o.State[0].Add
 		}
-		if o.OK && o.Defer == nil {
+		if o.Defer == nil {
 			return
-		} else if o.OK {
-			c.record, next.Input = o.Record.Data, []byte(`{"resume":{}}`)
-			c.series = newSeries()
 		}
+		c.record, next.Input = o.Record.Data, []byte(`{"resume":{}}`)
+		c.series = newSeries()
 	}
 	t.Fatal("the task does not end")
 }
