@@ -18,6 +18,8 @@ import (
 
 // Machine reads the current state machine.
 type Machine interface {
+	ChildVersions
+
 	// Workers lists the open worker sessions.
 	Workers() []queue.WorkerView
 	// Outstanding lists the assignments of an open session, and those of them to kill.
@@ -33,10 +35,6 @@ type Machine interface {
 	// LacksQuota reports whether a node has to wait before it can start runs with this
 	// many tasks and this size, because of its namespace's quotas.
 	LacksQuota(node queue.ID, tasks, bytes int64) bool
-	// RunVersions returns the versions for the tasks and runs that a task starts.
-	RunVersions(task queue.ID) command.Versions
-	// ChildrenTakeNewCode reports whether the children that a task starts now may use newer versions than those.
-	ChildrenTakeNewCode(task queue.ID) bool
 	// HasStage reports whether a batch with this id exists.
 	HasStage(id queue.ID) bool
 	// UnsizedBlobs lists the blobs whose size the state machine does not know.
@@ -45,6 +43,14 @@ type Machine interface {
 	Variable(namespace, key string) (json []byte, ok bool)
 	// Schedule reads a schedule.
 	Schedule(name workflow.ScheduleName) (workflow.ScheduleView, bool)
+}
+
+// ChildVersions tells which code the children of a task run.
+type ChildVersions interface {
+	// RunVersions returns the versions for the tasks and runs that a task starts.
+	RunVersions(task queue.ID) command.Versions
+	// ChildrenTakeNewCode reports whether the children that a task starts now may use newer versions than those.
+	ChildrenTakeNewCode(task queue.ID) bool
 }
 
 // Service does other work of the leader, such as starting the runs of schedules. It

@@ -81,7 +81,7 @@ func (r reader) continuation(id queue.ID) (c continuation, err error) {
 func (r *Replica) Record(namespace string, id queue.ID, failed bool) (record queue.OpaqueRecord, call queue.ID, ok bool, err error) {
 	var raw []byte
 	err = r.read(func(r reader) error {
-		v, _, found, err := r.taskState(namespace, id)
+		v, found, err := r.taskState(namespace, id)
 		raw, call = nil, v.CallID()
 		switch {
 		case !found:

@@ -16,14 +16,13 @@ import (
 
 // TaskState returns a task with only the fields of its record.
 func (r *Replica) TaskState(namespace string, id queue.ID) (v queue.View, ok bool, err error) {
-	err = r.read(func(r reader) (err error) { v, _, ok, err = r.taskState(namespace, id); return err })
+	err = r.read(func(r reader) (err error) { v, ok, err = r.taskState(namespace, id); return err })
 	return v, ok, err
 }
 
-// taskState also returns the result if the record has it.
-func (r reader) taskState(namespace string, id queue.ID) (queue.View, []byte, bool, error) {
+func (r reader) taskState(namespace string, id queue.ID) (queue.View, bool, error) {
 	d, ok, err := r.taskRecord(namespace, id)
-	return d.View, d.Result, ok, err
+	return d.View, ok, err
 }
 
 // taskRecord returns all that the record of a task has.
@@ -160,7 +159,7 @@ func (r reader) clientTask(namespace, text string) (queue.View, bool, error) {
 	if err != nil || removed != 0 && removed <= r.machine.Now() {
 		return queue.View{}, false, err
 	}
-	v, _, ok, err := r.taskState(namespace, id)
+	v, ok, err := r.taskState(namespace, id)
 	if !ok || v.Client == nil || v.Client.Text != text {
 		return queue.View{}, false, err
 	}

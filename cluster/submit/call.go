@@ -64,7 +64,8 @@ func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 		s.Timeout = int64(l.TaskTimeout)
 	default:
 		if *c.Timeout <= 0 || c.Timeout.Std() > l.TaskTimeout {
-			return fieldError("timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+": for more, start windrowd with a larger --max-timeout")
+			return fieldError("timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+
+				": for more, start windrowd with a larger --max-timeout")
 		}
 		s.Timeout = int64(*c.Timeout)
 	}
@@ -82,7 +83,8 @@ func setTimeouts(s *queue.Spec, c *wire.Call, l *Limits) error {
 	}
 	if c.CPUTimeout != nil {
 		if *c.CPUTimeout <= 0 || c.CPUTimeout.Std() > l.TaskTimeout {
-			return fieldError("cpu_timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+": for more, start windrowd with a larger --max-timeout")
+			return fieldError("cpu_timeout", "must be more than 0 and at most "+wire.Duration(l.TaskTimeout).String()+
+				": for more, start windrowd with a larger --max-timeout")
 		}
 		s.CPUTimeout = int64(*c.CPUTimeout)
 	}

@@ -89,7 +89,7 @@ func (s *Submitter) VersionAfterDefer(ctx context.Context, spec *queue.Spec, p *
 		err = s.checkArguments(ctx, d, &wire.Call{Task: spec.Name(), Args: p.Args, Kwargs: p.Kwargs, Input: p.Input})
 	}
 	if errors.Is(err, errIncompatible) || permanentError(err) != nil {
-		return spec.Version, nil
+		return spec.Version, nil //nolint:nilerr // the newest version does not accept the call, so the task keeps its own
 	}
 	return newest.Version, err
 }

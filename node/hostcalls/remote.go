@@ -120,7 +120,9 @@ func retryHostCall(ctx context.Context, call func() (again bool)) {
 }
 
 // handle performs a host call, and repeats it while the cluster is unavailable.
-func handle(ctx context.Context, q *worker.HostCall, public *egress.Guard, do func(context.Context, *worker.HostCall) (capability.Reply, bool)) (int64, []byte) {
+func handle(ctx context.Context, q *worker.HostCall, public *egress.Guard,
+	do func(context.Context, *worker.HostCall) (capability.Reply, bool),
+) (int64, []byte) {
 	var out capability.Reply
 	retryHostCall(ctx, func() (again bool) {
 		out, again = do(ctx, q)

@@ -137,7 +137,7 @@ func (t *descriptors) renumber(c wasiCall) errno {
 // read takes (fd, iovecs, count, *read).
 func (t *descriptors) read(c wasiCall) errno {
 	if d := t.get(c.u32(0)); d != nil && d.in != nil {
-		n, _ := d.in.Read(c.firstBuffer(1)) // the only error is EOF, which is a count of 0
+		n, _ := d.in.Read(c.firstBuffer()) // the only error is EOF, which is a count of 0
 		c.put32(3, n)
 		return success
 	}
@@ -145,7 +145,7 @@ func (t *descriptors) read(c wasiCall) errno {
 	if d == nil || !d.reads {
 		return errnoBadf
 	}
-	n := t.files.read(d.node, c.firstBuffer(1), d.offset)
+	n := t.files.read(d.node, c.firstBuffer(), d.offset)
 	d.offset += int64(n)
 	c.put32(3, n)
 	return success
@@ -163,13 +163,13 @@ func (t *descriptors) pread(c wasiCall) errno {
 	if c.i64(3) < 0 {
 		return errnoInval
 	}
-	c.put32(4, t.files.read(d.node, c.firstBuffer(1), c.i64(3)))
+	c.put32(4, t.files.read(d.node, c.firstBuffer(), c.i64(3)))
 	return success
 }
 
 // write takes (fd, iovecs, count, *written).
 func (t *descriptors) write(c wasiCall) errno {
-	data := c.firstBuffer(1)
+	data := c.firstBuffer()
 	if d := t.get(c.u32(0)); d != nil && d.out != nil {
 		n, _ := d.out.Write(data) // the streams stop the guest instead of failing
 		c.put32(3, n)
@@ -197,7 +197,7 @@ func (t *descriptors) pwrite(c wasiCall) errno {
 	if d == nil || !d.writes {
 		return errnoBadf
 	}
-	data := c.firstBuffer(1)
+	data := c.firstBuffer()
 	if err := t.files.write(d.node, data, d.writeOffset(c.i64(3))); err != success {
 		return err
 	}

@@ -139,9 +139,9 @@ func (f *files) startOf(base *node, path string) *node {
 	return tmp.node
 }
 
-// existing is like resolve, but the target must exist.
-func (t *descriptors) existing(c wasiCall, fd, path int, mode lookup) (place, errno) {
-	p, err := t.resolve(c, fd, path, mode)
+// existing is like resolve with the call's first descriptor, but the target must exist.
+func (t *descriptors) existing(c wasiCall, path int, mode lookup) (place, errno) {
+	p, err := t.resolve(c, 0, path, mode)
 	if err != success {
 		return p, err
 	}
@@ -157,9 +157,9 @@ func (t *descriptors) resolveLink(c wasiCall, fd, path int) (place, errno) {
 	return p, err
 }
 
-// lookup returns an argument of the type lookupflags.
-func (c wasiCall) lookup(i int) lookup {
-	if c.u32(i)&1 != 0 {
+// lookup returns the argument lookupflags, which follows the descriptor in all functions.
+func (c wasiCall) lookup() lookup {
+	if c.u32(1)&1 != 0 {
 		return followAlways
 	}
 	return followSlash
@@ -175,7 +175,7 @@ const (
 
 // openAt takes (fd, lookupflags, path, length, oflags, rights, inherited rights, fdflags, *opened).
 func (t *descriptors) openAt(c wasiCall) errno {
-	mode, oflags, rights := c.lookup(1), c.u32(4), c.i64(5)
+	mode, oflags, rights := c.lookup(), c.u32(4), c.i64(5)
 	d := descriptor{flags: c.u32(7)}
 	d.reads = rights&rightRead != 0 || rights&rightWrite == 0
 	d.writes = rights&rightWrite != 0 || oflags&(openCreate|openTruncate) != 0
@@ -240,7 +240,7 @@ func (f *files) open(p place, oflags uint32, writes bool) (*node, errno) {
 
 // statAt takes (fd, lookupflags, path, length, *filestat).
 func (t *descriptors) statAt(c wasiCall) errno {
-	p, err := t.existing(c, 0, 2, c.lookup(1))
+	p, err := t.existing(c, 2, c.lookup())
 	if err == success {
 		t.putFilestat(c.result(4, filestatSize), p.node)
 	}
@@ -249,7 +249,7 @@ func (t *descriptors) statAt(c wasiCall) errno {
 
 // setTimesAt takes (fd, lookupflags, path, length, atime, mtime, fstflags).
 func (t *descriptors) setTimesAt(c wasiCall) errno {
-	p, err := t.existing(c, 0, 2, c.lookup(1))
+	p, err := t.existing(c, 2, c.lookup())
 	if err != success {
 		return err
 	}
@@ -271,7 +271,7 @@ func (t *descriptors) mkdirAt(c wasiCall) errno {
 
 // rmdirAt takes (fd, path, length).
 func (t *descriptors) rmdirAt(c wasiCall) errno {
-	p, err := t.existing(c, 0, 1, followNever)
+	p, err := t.existing(c, 1, followNever)
 	switch {
 	case err != success:
 		return err
@@ -288,7 +288,7 @@ func (t *descriptors) rmdirAt(c wasiCall) errno {
 
 // unlinkAt takes (fd, path, length).
 func (t *descriptors) unlinkAt(c wasiCall) errno {
-	p, err := t.existing(c, 0, 1, followSlash)
+	p, err := t.existing(c, 1, followSlash)
 	if err != success {
 		return err
 	}
@@ -301,7 +301,7 @@ func (t *descriptors) unlinkAt(c wasiCall) errno {
 
 // linkAt takes (fd, lookupflags, path, length, new fd, new path, length).
 func (t *descriptors) linkAt(c wasiCall) errno {
-	if c.lookup(1) == followAlways {
+	if c.lookup() == followAlways {
 		return errnoInval
 	}
 	if t.directory(c.u32(4)) == nil {
@@ -333,7 +333,7 @@ func (t *descriptors) symlinkAt(c wasiCall) errno {
 
 // readlinkAt takes (fd, path, length, buffer, length, *used). It truncates a target that does not fit.
 func (t *descriptors) readlinkAt(c wasiCall) errno {
-	p, err := t.existing(c, 0, 1, followSlash)
+	p, err := t.existing(c, 1, followSlash)
 	if err != success {
 		return err
 	}

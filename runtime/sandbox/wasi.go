@@ -144,9 +144,10 @@ func (c wasiCall) buffer(i int) []byte { return c.view(c.u32(i), uint64(c.u32(i+
 
 // firstBuffer returns the first buffer of an iovec array that is not empty. Like wasmtime, we transfer only
 // that one, and the guest's library calls again for the rest. This also bounds the work of a call.
-func (c wasiCall) firstBuffer(i int) []byte {
+// In all functions, the array follows the descriptor.
+func (c wasiCall) firstBuffer() []byte {
 	const iovecSize = 8
-	for list := c.view(c.u32(i), iovecSize*uint64(c.u32(i+1))); len(list) > 0; list = list[iovecSize:] {
+	for list := c.view(c.u32(1), iovecSize*uint64(c.u32(2))); len(list) > 0; list = list[iovecSize:] {
 		if size := binary.LittleEndian.Uint32(list[4:]); size > 0 {
 			return c.view(binary.LittleEndian.Uint32(list), uint64(size))
 		}

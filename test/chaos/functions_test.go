@@ -254,7 +254,7 @@ func dial(t *testing.T, db *testservice.Server) *pgx.Conn {
 func execute(t *testing.T, db *testservice.Server, sql string) {
 	t.Helper()
 	conn := dial(t, db)
-	defer conn.Close(t.Context())
+	defer func() { _ = conn.Close(t.Context()) }()
 	if _, err := conn.Exec(t.Context(), sql); err != nil {
 		t.Fatal(err)
 	}
@@ -263,7 +263,7 @@ func execute(t *testing.T, db *testservice.Server, sql string) {
 func query[T any](t *testing.T, db *testservice.Server, sql string) (value T) {
 	t.Helper()
 	conn := dial(t, db)
-	defer conn.Close(t.Context())
+	defer func() { _ = conn.Close(t.Context()) }()
 	if err := conn.QueryRow(t.Context(), sql).Scan(&value); err != nil {
 		t.Fatal(err)
 	}

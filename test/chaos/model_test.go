@@ -93,7 +93,7 @@ func TestModel_functionsBehaveAsOrdinaryPython(t *testing.T) {
 func disturb(t *testing.T, n *testnode.Node, db *testservice.Server, random *rand.Rand) (kills int) {
 	t.Helper()
 	c, conn := n.Client(), dial(t, db)
-	defer conn.Close(t.Context())
+	defer func() { _ = conn.Close(t.Context()) }()
 	for effects, done := 0, false; !done; {
 		next := effects + 1 + random.IntN(10)
 		testnode.Poll(t, "further commits, or the end", func() error {

@@ -33,7 +33,8 @@ var (
 
 // setupFiles returns the Compose files and Dockerfiles of a folder. Earlier ones override later ones.
 func setupFiles(dir string) (files []string) {
-	for _, pattern := range []string{"*compose.override.y*ml", "*compose.y*ml", "docker/*compose.y*ml", "Dockerfile", "docker/Dockerfile", "*/airflow/Dockerfile"} {
+	patterns := []string{"*compose.override.y*ml", "*compose.y*ml", "docker/*compose.y*ml", "Dockerfile", "docker/Dockerfile", "*/airflow/Dockerfile"}
+	for _, pattern := range patterns {
 		found, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // a folder whose name is no valid pattern has none
 		files = append(files, found...)
 	}
