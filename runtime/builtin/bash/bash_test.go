@@ -99,7 +99,7 @@ func TestScripts_cannotIgnoreWhatTheShellLacks(t *testing.T) {
 		`bash -c 'dbt run'`:                             "dbt",
 		`if command -v dbt; then dbt run; fi`:           "dbt",
 		`echo 'a,b' | sed -E 's/([a-z]),/\U\1-/' | cat`: "sed",
-		`echo a | grep --byte-offset a | cat`:                      "grep",
+		`echo a | grep --byte-offset a | cat`:           "grep",
 		`x=$(date -d '2025-03-31 last monday')`:         "date",
 		`printf '%05.1f' 3.14159`:                       "printf",
 		`cp --parents a b`:                              "cp",
