@@ -73,34 +73,33 @@ func NewLog(disk raft.LogStore, cacheBytes int, snapshotBytes int64) (*Log, erro
 	}
 	s.marks = []logMark{{index: max(first, 1) - 1}}
 	if last > 0 {
-		s.total, err = s.estimate(first, last)
-		if err != nil {
+		if err := s.estimateMarks(first, last); err != nil {
 			return nil, err
 		}
 		if err := s.GetLog(last, &raft.Log{}); err != nil { // Raft would report this without advice
 			return nil, fmt.Errorf("%w: %s", err, folder.DamagedAdvice)
 		}
-		s.marks = append(s.marks, logMark{index: last, total: s.total})
 	}
 	return s, nil
 }
 
-// samples is the number of entries that estimate reads.
-const samples = 64
+// samples is the number of entries that estimateMarks reads.
+const samples = 256
 
-// estimate estimates the size of an existing log in bytes.
-func (s *Log) estimate(first, last uint64) (int64, error) {
-	step := max((last-first+1)/samples, 1)
-	var sum, n int64
-	for i := first; i <= last; i += step {
+// estimateMarks sets marks throughout an existing log, from the sizes of a few entries. The log is only truncated at a
+// mark, so without them a server that restarts often would keep all its old entries.
+func (s *Log) estimateMarks(first, last uint64) error {
+	step := (last-first)/samples + 1
+	for from := first; from <= last; from += step {
 		var l raft.Log
-		if err := s.LogStore.GetLog(i, &l); err != nil {
-			return 0, fmt.Errorf("%w: read entry %d: %w: %s", ErrDamaged, i, err, folder.DamagedAdvice)
+		if err := s.LogStore.GetLog(from, &l); err != nil {
+			return fmt.Errorf("%w: read entry %d: %w: %s", ErrDamaged, from, err, folder.DamagedAdvice)
 		}
-		sum += int64(len(l.Data)) + entryOverhead
-		n++
+		to := min(from+step-1, last)
+		s.total += int64(len(l.Data)+entryOverhead) * int64(to-from+1)
+		s.marks = append(s.marks, logMark{index: to, total: s.total})
 	}
-	return sum / n * int64(last-first+1), nil
+	return nil
 }
 
 // IsMonotonic implements raft.MonotonicLogStore. The log on disk does not allow

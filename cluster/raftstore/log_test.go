@@ -34,6 +34,27 @@ func TestLogStore_trimKeepsEntries(t *testing.T) {
 	}
 }
 
+func TestLogStore_canBeTruncatedAfterARestart(t *testing.T) {
+	const entries, size = 1000, 1000
+	disk := raft.NewInmemStore()
+	for i := range uint64(entries) {
+		l := logEntryOf(i+1, size-entryOverhead)
+		if err := errors.Join(sign(l), disk.StoreLog(l)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := NewLog(disk, 1<<20, 16<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if kept := s.Trailing(entries, 100*size); kept < 100 || kept > 110 {
+		t.Errorf("a snapshot keeps %d entries, want about 100", kept)
+	}
+	if bytes := s.BytesAfter(900); bytes < 100*size || bytes > 110*size {
+		t.Errorf("the last 100 entries have %d bytes", bytes)
+	}
+}
+
 func logEntryOf(index uint64, size int) *raft.Log {
 	return &raft.Log{Index: index, Term: 1, Data: bytes.Repeat([]byte{byte(index)}, size)}
 }
