@@ -66,7 +66,7 @@ func (s *Store) openBadger(dir string) error {
 	if err := s.spaceToOpen(dir); err != nil {
 		return err
 	}
-	// If the memtable starts in memory that was used before, Go clears all 83 MiB of it, which
+	// If the memtable starts in memory that was used before, Go clears all 52 MiB of it, which
 	// takes up to 100 ms. A new process has freed less than 4 MiB, so this slice occupies them.
 	filler := make([]byte, 4<<20)
 	db, err := badger.OpenManaged(badgerOptions(dir, &s.opt))

@@ -40,7 +40,7 @@ type Options struct {
 	MinIndex uint64
 	Logger   *slog.Logger
 
-	// MemTable is the size of Badger's memtable in bytes. The default is 64 MiB
+	// MemTable is the size of Badger's memtable in bytes. The default is 40 MiB
 	// and the minimum 8 MiB. A checkpoint's transaction has at most 15 % of
 	// this size.
 	MemTable int64
@@ -86,7 +86,7 @@ func (o *Options) fill() error {
 	o.MaxBytes = cmp.Or(o.MaxBytes, 3_000_000)
 	o.plain = cmp.Or(o.plain, plainValue)
 	o.piece = cmp.Or(o.piece, pieceSize)
-	o.MemTable = cmp.Or(o.MemTable, 64<<20)
+	o.MemTable = cmp.Or(o.MemTable, 40<<20)
 	o.VerifyLimit = cmp.Or(o.VerifyLimit, 2<<30)
 	o.Reserve = cmp.Or(o.Reserve, 64<<20)
 	o.MinFree = cmp.Or(o.MinFree, 4*o.MemTable)
