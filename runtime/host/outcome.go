@@ -191,8 +191,9 @@ func isName(s string, longest int, others string) bool {
 const (
 	// guestType is the error type if the guest gave no valid one.
 	guestType = "error"
-	// reservedType is the error type if the guest gave one of the host's types.
-	reservedType = "reserved_type"
+	// childFailedType is the error type if the guest gave one of the host's types. That happens when a task does not
+	// catch the error of a child that has timed out, crashed or been revoked.
+	childFailedType = "child_failed"
 )
 
 // reserved lists the error types that only the queue and the host can set. A
@@ -225,8 +226,8 @@ func guestFailure(b []byte) *queue.Error {
 	}
 	message := text([]byte(f.Message))
 	if reserved[f.Type] {
-		message = fmt.Sprintf("the task failed with the error type %q, which is reserved for the host: %s", f.Type, message)
-		f.Type = reservedType
+		message = f.Type + ": " + message
+		f.Type = childFailedType
 	}
 	return &queue.Error{Type: f.Type, Message: message, Trace: text([]byte(f.Trace)), Retry: f.Retry, After: after(f.After), Restart: f.Restart}
 }

@@ -178,7 +178,7 @@ func TestNames(t *testing.T) {
 func TestGuestFailureOfReservedType(t *testing.T) {
 	for name := range reserved {
 		e := guestFailure([]byte(`{"type":"` + name + `","message":"so there","retry":true,"after":2}`))
-		if e.Type != reservedType || !strings.Contains(e.Message, name) || !strings.Contains(e.Message, "so there") {
+		if e.Type != childFailedType || !strings.Contains(e.Message, name) || !strings.Contains(e.Message, "so there") {
 			t.Errorf("%s: %+v", name, e)
 		}
 		if e.Retry == nil || !*e.Retry || e.After != int64(2*time.Second) {

@@ -9,7 +9,7 @@ import (
 
 // Error types of this package. Handlers can use any other type except those of
 // the host, such as exit_code, trap, timeout, soft_timeout and out_of_memory.
-// The host replaces those with reserved_type.
+// A handler that passes on such an error of a child fails as child_failed.
 const (
 	// TypeError is the type of an error without its own type.
 	TypeError = "error"

@@ -275,7 +275,7 @@ func TestFailures(t *testing.T) {
 		"typed fatal": {Type: "broken", Message: "part: it broke", Retry: &no},
 		"retry fatal": {Type: "error", Message: "it broke", Retry: &yes, Restart: true, After: "1s"},
 		"deadline":    {Type: "error", Message: "context deadline exceeded"}, // from another context: this one has not ended
-		"reserved":    {Type: "reserved_type", Message: `the task failed with the error type "timeout", which is reserved for the host: not ours to say`},
+		"reserved":    {Type: "child_failed", Message: "timeout: not ours to say"},
 	}
 	for how, want := range cases {
 		a := guesttest.Run(t, "fail", how)

@@ -98,8 +98,8 @@ func (h *host) classify(code int32) {
 	a := &h.attempt
 	switch {
 	case a.Failure != nil && reserved[a.Failure.Type]:
-		a.Failure.Message = fmt.Sprintf("the task failed with the error type %q, which is reserved for the host: %s", a.Failure.Type, a.Failure.Message)
-		a.Failure.Type = "reserved_type"
+		a.Failure.Message = a.Failure.Type + ": " + a.Failure.Message
+		a.Failure.Type = "child_failed"
 	case a.Failure != nil || code == 0:
 	case h.left() == 0:
 		a.Failure = &guest.Failure{Type: "soft_timeout", Message: "the task stopped after its soft timeout of " + h.time.String()}
