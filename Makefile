@@ -359,7 +359,7 @@ chaos: python page ## send random requests and cause faults on a real cluster fo
 	@WINDROW_CHAOS_SEED=$(SEED) WINDROW_CHAOS_TIME=$(CHAOSTIME) go test ./test/chaos -run TestChaos -count 1 -v -timeout 3h
 
 .PHONY: functions
-functions: python page ## kill nodes KILLS (200) times under 1,000 durable functions, and cause faults during TRANSFERS (10000) with Django
+functions: python page ## kill processes KILLS (200) times under 1,000 durable functions, and as often during TRANSFERS (10000) with Django
 	@WINDROW_TEST_FUNCTIONS=1000 WINDROW_TEST_OWN_IMAGES=3 WINDROW_TEST_KILLS=$(or $(KILLS),200) WINDROW_TEST_TRANSFERS=$(or $(TRANSFERS),10000) \
 		go test ./test/chaos -run TestFunctions_$(ONLY) -count 1 -v -timeout 3h
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -171,8 +172,9 @@ func TestFunctions_surviveKillsAndAnUpgrade(t *testing.T) {
 // TestFunctions_transferExactlyOnce compares the accounts with the variables of the functions that have changed them.
 func TestFunctions_transferExactlyOnce(t *testing.T) {
 	checkout.OnlyFull(t) // it installs Django
-	const tasks, each = 5, 50
-	db, transfers := testservice.Postgres(t), sizeOf("TRANSFERS", 4*tasks*each)
+	const tasks = 5
+	db, transfers, kills := testservice.Postgres(t), sizeOf("TRANSFERS", 1000), sizeOf("KILLS", 4)
+	each := transfers / (kills * tasks)
 	c := testnode.NewCluster(t, 1, "--role", "server", "--egress-allow", "127.0.0.1", "--secrets-key-file", secretsKey(t))
 	cl, first, second := c.Client(), c.AddWorker(), c.AddWorker()
 	connectExactlyOnce(t, cl, db)
@@ -181,7 +183,7 @@ func TestFunctions_transferExactlyOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	want, f := make([]int, 100), &faults{t: t, cluster: c}
-	for round := range transfers / (tasks * each) {
+	for round := range kills {
 		ids := submitEach(t, cl, "bank.transfer", tasks, func(int) int { return each })
 		awaitNumber(t, db, "SELECT count(*) FROM bank_entry", round*tasks*each+1+rand.N(tasks*each/2))
 		switch round % 4 {
@@ -194,7 +196,10 @@ func TestFunctions_transferExactlyOnce(t *testing.T) {
 			f.kill(first)
 		case 3:
 			first, second = second, first
-			overtake(t, cl, first, ids)
+			killSandboxes(first)
+			if round%20 == 3 { // it takes longer than all other faults
+				overtake(t, cl, second, ids)
+			}
 		}
 		for _, id := range ids {
 			for account, cents := range resultOf[[]int](t, cl, id) {
@@ -206,7 +211,13 @@ func TestFunctions_transferExactlyOnce(t *testing.T) {
 	if !slices.Equal(got, want) || entries != transfers {
 		t.Errorf("%d transfers have %d entries. The accounts have\n%v, and the functions say\n%v", transfers, entries, got, want)
 	}
-	t.Logf("%d transfers, %d faults, %d recoveries from marks", transfers, transfers/(tasks*each), query[int](t, db, "SELECT count(*) FROM windrow_marks WHERE data = ''"))
+	t.Logf("%d transfers, %d kills, %d recoveries from commit markers", transfers, kills, query[int](t, db, "SELECT count(*) FROM windrow_marks WHERE data = ''"))
+}
+
+func killSandboxes(n *testnode.Node) {
+	for _, pid := range n.Children() {
+		_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended already
+	}
 }
 
 // overtake pauses a worker until the cluster has given its tasks to another one. Its sandboxes keep running.

@@ -5,6 +5,8 @@ import time
 
 from windrow import sleep, state, task, wait_for
 
+# A node can be killed three times while it still compiles Python, so these tasks allow more than the usual three deliveries.
+
 
 @task(max_deliveries=20)
 def square(n: int) -> int:
