@@ -160,3 +160,10 @@ func OutputMatches(output, name string) bool {
 	}
 	return false
 }
+
+// OutputReaches reports whether an output can select anything in a folder.
+func OutputReaches(output, folder string) bool {
+	parts := strings.Split(output, "/")
+	depth := min(len(parts), strings.Count(folder, "/")+1)
+	return OutputMatches(strings.Join(parts[:depth], "/"), folder)
+}

@@ -248,6 +248,9 @@ func (r *Run) signature(ctx context.Context, c *wire.Call, at canvasScope) (canv
 	case at.given && t.ResultUse == canvas.TakesInput:
 		how = argsFromResult
 	}
+	if how != argsComplete && hasStdinFile(c) {
+		return t, fieldError("files.stdin", `would replace the previous result: set "immutable": true to ignore that result, or rename the file`)
+	}
 	t.Leaf, err = r.addLeaf(ctx, c, at.root, own.labels, how, nil)
 	if err != nil {
 		return t, err
@@ -293,6 +296,9 @@ func (r *Run) mapped(ctx context.Context, kind canvas.Kind, m *wire.Mapped, at c
 		how = argsPartial
 	case t.ResultUse == canvas.TakesInput:
 		how = argsFromResult
+	}
+	if how != argsComplete && hasStdinFile(&m.Task) {
+		return t, in("task", fieldError("files.stdin", "would replace each item: rename the file, and pass its name in argv"))
 	}
 	for i, item := range m.Items {
 		if len(item) > queue.MaxInline {

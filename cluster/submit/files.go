@@ -165,10 +165,14 @@ func setProgramOptions(p *queue.Payload, c *wire.Call) error {
 	return nil
 }
 
+func hasStdinFile(c *wire.Call) bool {
+	_, ok := c.Files[queue.StdinFile]
+	return ok
+}
+
 // checkCommandOptions rejects options that would have no effect on the task.
 func (b *submission) checkCommandOptions(c *wire.Call, p *queue.Payload) error {
-	_, hasStdin := c.Files[queue.StdinFile]
-	if hasStdin && (c.Input != nil || c.Args != nil || c.Kwargs != nil) {
+	if hasStdinFile(c) && (c.Input != nil || c.Args != nil || c.Kwargs != nil) {
 		return fieldError("files.stdin", "replaces the input of a command: leave out input, args and kwargs, or rename the file")
 	}
 	option := p.CommandOption(c.Output)

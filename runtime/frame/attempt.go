@@ -100,6 +100,8 @@ type Attempt struct {
 	Inspect   bool // only show the function at the end of Record; it can reach nothing outside
 	// Files reports that the call has files or outputs.
 	Files bool
+	// OwnDirectory reports that the guest has a working directory of its own, so that its paths are really absolute.
+	OwnDirectory bool
 	// Env contains a command's environment variables as NAME=VALUE. A NUL byte ends each one.
 	Env []byte
 	// ExitCodes has one byte for each exit code with which a command succeeds. Empty stands for 0.
@@ -116,6 +118,7 @@ const (
 	flagShares
 	flagInspect
 	flagFiles
+	flagOwnDirectory
 )
 
 // Size returns an upper limit for the number of bytes that Append adds.
@@ -126,7 +129,7 @@ func (a *Attempt) Size() int {
 // Append adds the attempt to a frame of kind KindAttempts.
 func (a *Attempt) Append(b []byte) []byte {
 	var flags uint64
-	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares, a.Inspect, a.Files} {
+	for i, on := range [...]bool{a.Describe, a.StreamLog, a.Progress, a.Flush, a.Answered, a.Load, a.Shares, a.Inspect, a.Files, a.OwnDirectory} {
 		if on {
 			flags |= 1 << i
 		}
@@ -160,6 +163,7 @@ func DecodeAttempts(b []byte, to []Attempt) ([]Attempt, error) {
 			Describe: flags&flagDescribe != 0, StreamLog: flags&flagStreamLog != 0,
 			Progress: flags&flagProgress != 0, Flush: flags&flagFlush != 0, Answered: flags&flagAnswered != 0,
 			Load: flags&flagLoad != 0, Shares: flags&flagShares != 0, Inspect: flags&flagInspect != 0, Files: flags&flagFiles != 0,
+			OwnDirectory: flags&flagOwnDirectory != 0,
 		}
 		a.Seq = d.uint("attempt seq")
 		d.fixed("attempt id", a.ID[:])

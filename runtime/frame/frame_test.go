@@ -122,6 +122,7 @@ func drawAttempt(t *rapid.T) Attempt {
 		Describe: rapid.Bool().Draw(t, "describe"), StreamLog: rapid.Bool().Draw(t, "stream"),
 		Progress: rapid.Bool().Draw(t, "progress"), Flush: rapid.Bool().Draw(t, "flush"),
 		Answered: rapid.Bool().Draw(t, "answered"), Load: rapid.Bool().Draw(t, "load"), Shares: rapid.Bool().Draw(t, "shares"),
+		Files: rapid.Bool().Draw(t, "files"), OwnDirectory: rapid.Bool().Draw(t, "directory"),
 	}
 	copy(a.ID[:], anyBytes.Draw(t, "id"))
 	return a

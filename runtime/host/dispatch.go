@@ -192,7 +192,7 @@ func message(j *job) frame.Attempt {
 		Memory: a.memory(), MaxOutput: a.maxOutput(), MaxLog: a.maxLog(),
 		Describe: j.describe, StreamLog: a.OnLog != nil, Progress: a.OnProgress != nil, Flush: a.AtMostOnce, Answered: a.OnHostCall != nil,
 		Shares: a.SharesFiles, Record: a.Record, Inspect: a.Inspect,
-		Files: a.UsesFiles, Env: encodeEnv(a.Env), ExitCodes: a.ExitCodes,
+		Files: a.UsesFiles, OwnDirectory: a.OwnDirectory, Env: encodeEnv(a.Env), ExitCodes: a.ExitCodes,
 	}
 }
 

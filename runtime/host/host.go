@@ -202,6 +202,9 @@ type Attempt struct {
 	SharesFiles bool
 	// UsesFiles lets it read the files of its call and offer its outputs, in the same way.
 	UsesFiles bool
+	// OwnDirectory is set for a guest that keeps its own working directory, such as the shell. For all others, the
+	// sandbox leads relative paths to their files in /tmp.
+	OwnDirectory bool
 	// Env has the environment variables of a command, as queue.CheckEnv accepts them.
 	Env map[string]string
 	// ExitCodes lists the exit codes with which a command succeeds. Empty stands for 0.

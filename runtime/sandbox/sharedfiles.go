@@ -11,7 +11,6 @@ import (
 	"path"
 	"slices"
 	"strconv"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/tetratelabs/wazero/sys"
@@ -41,7 +40,9 @@ func (r *runner) withFiles(guest func() error) error {
 		return r.failSharing(err)
 	}
 	before := r.files.versions()
-	err := r.inWorkingFolder(guest)
+	r.files.inTmp = r.startsInTmp()
+	defer func() { r.files.inTmp = false }()
+	err := guest()
 	if exit, exited := errors.AsType[*sys.ExitError](err); err != nil && (!exited || exit.ExitCode() != 0) || r.host.failed != nil {
 		return err
 	}
@@ -70,16 +71,14 @@ func (r *runner) receiveFile(c *sharedfiles.Change, offset int64, content io.Rea
 	return nil
 }
 
-// inWorkingFolder runs a guest whose relative paths lead to /tmp if its call has files or outputs. The choice is in the
-// log, because an inspection does not know the call.
-func (r *runner) inWorkingFolder(guest func() error) error {
+// startsInTmp reports whether the relative paths of a guest with files lead to /tmp. The choice is in the log, because
+// an inspection does not know the task.
+func (r *runner) startsInTmp() bool {
 	var inTmp int64
-	if r.attempt.Files {
+	if !r.attempt.OwnDirectory {
 		inTmp = 1
 	}
-	r.files.inTmp = r.continuation.log.Number(record.Choice, inTmp) != 0
-	defer func() { r.files.inTmp = false }()
-	return guest()
+	return r.continuation.log.Number(record.Choice, inTmp) != 0
 }
 
 // failSharing lets the attempt fail as if the guest had reported the error. It returns nil, as the guest would.
@@ -128,33 +127,59 @@ func (s *sharedStream) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// offerOutputs offers each file below /tmp, and writes the content of those that the call keeps.
+// offerOutputs offers everything that the guest can reach by a relative path, and writes the content of the files that
+// the call keeps. Besides /tmp, that includes the folders that other steps have shared outside of it; see startOf.
 func (s *sharedStream) offerOutputs(w *bufio.Writer) error {
-	all := s.r.files.versions()
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		n := all[name].node
-		if n.isDir() || !strings.HasPrefix(name, queue.FileFolder) {
-			continue
-		}
-		if n.kind == kindSymlink {
-			target, _ := s.r.files.resolve(s.r.files.root, name[1:], followAlways)
-			n = cmp.Or(target.node, n)
-		}
-		if err := s.call(abi.OpOffer, (&sharedfiles.Change{Path: name, Size: n.size}).Line()); err != nil {
+	f := s.r.files
+	if tmp := f.root.entries["tmp"]; tmp != nil {
+		if err := s.offerFolder(w, tmp.node, "", "tmp/"); err != nil {
 			return err
 		}
-		if string(s.r.host.waiting) != "true" {
+	}
+	for _, e := range f.root.list(0, maxFiles) {
+		isShadowed := !f.inTmp || e.name == "tmp" || f.startOf(f.root, e.name) != f.root
+		if isShadowed {
 			continue
 		}
-		if n.kind != kindFile {
-			return fmt.Errorf("cannot keep %.200q, because it is a symbolic link that leads to no file: leave it out of outputs", name)
-		}
-		s.r.files.writeContent(w, n)
-		if err := w.Flush(); err != nil {
+		if err := s.offer(w, e.name, e.name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// offerFolder offers the entries of a folder. The prefixes are its name as an output and its path from the root.
+func (s *sharedStream) offerFolder(w *bufio.Writer, dir *node, namePrefix, pathPrefix string) error {
+	for _, e := range dir.list(0, maxFiles) {
+		if err := s.offer(w, namePrefix+e.name, pathPrefix+e.name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// offer offers a file or a folder, and follows symbolic links. A cycle of links ends, because the worker stops
+// accepting folders when their names get too long.
+func (s *sharedStream) offer(w *bufio.Writer, name, fromRoot string) error {
+	target, errno := s.r.files.resolve(s.r.files.root, fromRoot, followAlways)
+	n := target.node
+	if errno != success || n == nil {
+		n = &node{kind: kindSymlink}
+	}
+	offered := sharedfiles.Change{Path: queue.FileFolder + name, Size: n.size, Folder: n.isDir()}
+	if err := s.call(abi.OpOffer, offered.Line()); err != nil {
+		return err
+	}
+	switch {
+	case string(s.r.host.waiting) != "true":
+		return nil
+	case n.isDir():
+		return s.offerFolder(w, n, name+"/", fromRoot+"/")
+	case n.kind == kindSymlink:
+		return fmt.Errorf("cannot keep %.200q, because it is a symbolic link that is broken or part of a cycle: leave it out of outputs", name)
+	}
+	s.r.files.writeContent(w, n)
+	return w.Flush()
 }
 
 var errNoRoom = errors.New("the files do not fit into the memory of this task")

@@ -141,7 +141,7 @@ func (x *Exchange) writeLayer(ctx context.Context, piece []byte) (code int64, da
 	return 0, nil
 }
 
-// offer reports whether the attempt must send the content of a file.
+// offer reports whether the attempt must send the content of a file, or offer the entries of a folder.
 func (x *Exchange) offer(ctx context.Context, arg []byte) bool {
 	x.offered = true
 	var file sharedfiles.Change
@@ -149,8 +149,14 @@ func (x *Exchange) offer(ctx context.Context, arg []byte) bool {
 		x.fail(queue.ErrInvalidOutput, "OFFER needs a path and a size, and the previous file must be complete")
 	}
 	name, inFolder := strings.CutPrefix(file.Path, queue.FileFolder)
+	if x.failure != nil || !inFolder {
+		return false
+	}
+	if file.Folder {
+		return x.enters(name)
+	}
 	selects := func(output string) bool { return queue.OutputMatches(output, name) }
-	if x.failure != nil || !inFolder || !slices.ContainsFunc(x.cfg.Outputs, selects) {
+	if !slices.ContainsFunc(x.cfg.Outputs, selects) {
 		return false
 	}
 	x.admit(name, file.Size)
@@ -164,8 +170,26 @@ func (x *Exchange) offer(ctx context.Context, arg []byte) bool {
 	return true
 }
 
+// enters reports whether the outputs can select anything in a folder.
+func (x *Exchange) enters(folder string) bool {
+	reaches := func(output string) bool { return queue.OutputReaches(output, folder) }
+	if !slices.ContainsFunc(x.cfg.Outputs, reaches) {
+		return false
+	}
+	x.checkNameLength(folder)
+	return x.failure == nil
+}
+
+func (x *Exchange) checkNameLength(name string) {
+	if len(name) > queue.MaxFileName {
+		x.fail(queue.ErrInvalidOutput, "the name of the output %.60q… is longer than %d bytes: use shorter names, and no symbolic links that form a cycle",
+			name, queue.MaxFileName)
+	}
+}
+
 // admit fails the attempt if it cannot have another output.
 func (x *Exchange) admit(name string, size int64) {
+	x.checkNameLength(name)
 	switch err := queue.CheckFileName(name); {
 	case err != nil:
 		x.fail(queue.ErrInvalidOutput, "cannot keep an output: %v", err)

@@ -45,6 +45,8 @@ func play(t *testing.T, cfg Config, script string) queue.Outcome {
 		switch name, size, isOffer := strings.Cut(step, ":"); {
 		case step == "restart":
 			x.Handle(t.Context(), abi.OpShared, []byte("0"))
+		case isOffer && size == "folder":
+			x.Handle(t.Context(), abi.OpOffer, fmt.Appendf(nil, `{"path":"/tmp/%s","folder":true}`, name))
 		case isOffer:
 			x.Handle(t.Context(), abi.OpOffer, fmt.Appendf(nil, `{"path":"/tmp/%s","size":%s}`, name, size))
 		default:
@@ -62,6 +64,8 @@ func TestExchange_keepsOnlyCompleteOutputs(t *testing.T) {
 		{"*.c", "a.c:1|x|sub/b.c:1|a.cc:1", "[{a.c x 1}]"},
 		{"[id]", "i:1|[id]/a:1|x", "[{[id]/a x 1}]"},
 		{"a", "a:2|x|restart|a:1|y", "[{a y 1}]"},
+		{"a", "a:folder", "has not written /tmp/a"},
+		{"a", strings.Repeat("a/", 200) + "a:folder", "cycle"},
 		{"a", "ab:1", "has not written /tmp/a"},
 		{"*", "a:2|x", "in the middle"},
 		{"*", "a:2|x|b:0", "must be complete"},

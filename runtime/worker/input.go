@@ -40,11 +40,12 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 		return nil, err
 	}
 	m.Namespace, m.Name, m.Version = s.Namespace, s.Module, s.Version
+	_, isShell := builtin.Program(s)
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, BegunBy: p.BegunBy, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),
 		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly,
-		SharesFiles: p.Shared != nil, UsesFiles: p.UsesFiles(), Env: env, ExitCodes: p.ExitCodes,
+		SharesFiles: p.Shared != nil, UsesFiles: p.UsesFiles(), OwnDirectory: isShell, Env: env, ExitCodes: p.ExitCodes,
 	}, nil
 }
 

@@ -112,6 +112,7 @@ func TestCallFiles(t *testing.T) {
 		"outputs": checkOutputs, "stdout": checkExactStdout, "exit-codes": checkExitCodes, "env": checkCallEnv, "rejections": checkRejectedForms,
 		"idempotency": checkIdempotentForms, "access": checkFileAccess, "quota": checkFileQuota, "other-calls": checkFilesOfOtherCalls,
 		"steps": checkFilesOfSteps, "sharing": checkFilesWithSharing, "precedence": checkNamedFileHidesSharedOne,
+		"relative": checkRelativePathsWithSharing, "links": checkLinkedOutputs, "stdin": checkStdinReplacesNothing,
 	} {
 		t.Run(name, func(t *testing.T) { check(newFileRig(t, n, name)) })
 	}
@@ -354,6 +355,68 @@ tasks:
   second: {task: copy.main, after: [first], files: {in: "${run.files.a}"}, argv: [in, "-"]}
 `, "a", "named")
 	r.wantDownload(run.Tasks["second"].TaskID, "/stdout", "named")
+}
+
+func checkRelativePathsWithSharing(r *fileRig) {
+	run := r.runWorkflow(`
+share_files: true
+tasks:
+  first: {task: copy.main, input: "one ", stdin: raw, argv: ["-", a.part]}
+  second: {task: copy.main, after: [first], input: two, stdin: raw, argv: ["-", a.part], outputs: ["*.part"]}
+`)
+	r.wantDownload(run.Tasks["second"].TaskID, "/files/a.part", "one two")
+}
+
+func checkLinkedOutputs(r *fileRig) {
+	testnode.Push(r.T, r.client, guests.Syscalls)
+	const script = "begin\nmkdir 0 real\nopen 0 real/a.txt create,write 1\nsymlink real 0 link\nsymlink .. 0 real/up\n"
+	for outputs, want := range map[string]string{
+		"case0/link/*.txt":       "case0/link/a.txt",
+		"case0/*/*.txt":          "case0/link/a.txt case0/real/a.txt",
+		"case0/real/up/link/a.*": "case0/real/up/link/a.txt",
+		"case0/link":             "cycle",
+	} {
+		call := wire.Call{Task: "syscalls.main", Input: windrow.JSON(script), Stdin: "raw", Outputs: []string{outputs}}
+		task, err := r.client.Tasks.SubmitWait(r.Context(), call)
+		if task == nil {
+			r.Fatal(err)
+		}
+		if want == "cycle" {
+			r.wantError(task.Error, want)
+			continue
+		}
+		var names []string
+		for _, file := range task.Files {
+			names = append(names, file.Name)
+		}
+		if got := strings.Join(names, " "); got != want {
+			r.Errorf("%s keeps %q, want %q; error: %+v", outputs, got, want, task.Error)
+		}
+	}
+}
+
+func checkStdinReplacesNothing(r *fileRig) {
+	call := `"task":"copy.main","argv":["-","-"],"files":{"stdin":"` + r.put("7") + `"}`
+	for canvas, want := range map[string]int{
+		`{"chain":[{CALL},{CALL}]}`:                   400,
+		`{"chord":{"header":[{CALL}],"body":{CALL}}}`: 400,
+		`{"task":"copy.main","link":[{CALL}]}`:        400,
+		`{"map":{"task":{CALL},"items":[1]}}`:         400,
+		`{"starmap":{"task":{CALL},"items":[[1]]}}`:   400,
+		`{"chain":[{CALL},{CALL,"immutable":true}]}`:  202,
+		`{"group":[{CALL},{"chain":[{CALL}]}]}`:       202,
+	} {
+		body := strings.NewReader(strings.ReplaceAll(canvas, "CALL", call))
+		if a := r.node.Do("POST", "/v1/canvas", body, "Content-Type: application/json", r.namespace); a.Status != want {
+			r.Errorf("%s: %d %s", canvas, a.Status, a.Body)
+		}
+	}
+
+	const each = `tasks: {a: {map: {over: [1], do: {task: copy.main, argv: ["-", "-"], files: FILES}}}}`
+	r.wantError(r.runWorkflow(strings.Replace(each, "FILES", `{".": "${run.files}"}`, 1), "stdin", "8").Error, "replaces the input")
+	if run := r.runWorkflow(strings.Replace(each, "FILES", `{stdin: "${run.files.a}"}`, 1), "a", "8"); string(run.Result) != "[8]" {
+		r.Errorf("a map that names stdin returns %s, %+v", run.Result, run.Error)
+	}
 }
 
 func checkFilesWithSharing(r *fileRig) {

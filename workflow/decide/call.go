@@ -29,7 +29,7 @@ func (q *evaluation) begin() (*Decision, error) {
 			p.Args, p.Blob = nil, ""
 		}
 		made.ApplyTo(&p)
-		hasArguments := p.Input != nil || p.Args != nil || p.Kwargs != nil || p.Blob != ""
+		hasArguments := p.Input != nil || p.Args != nil || p.Kwargs != nil || p.Blob != "" || q.Rules.Summary
 		if hasArguments {
 			if err := checkNoStdin("files", made.Files); err != nil {
 				return nil, err

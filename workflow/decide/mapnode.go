@@ -169,6 +169,7 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 	}
 	out := &MapRun{Call: rest, Items: make([]json.RawMessage, len(items))}
 	plain := of.Input == nil && of.Args == nil && of.Kwargs == nil
+	namesStdin := declaresStdin(of.Files)
 	size := 0
 	for i, item := range items {
 		made := dag.Arguments{Input: item}
@@ -179,8 +180,11 @@ func (q *evaluation) spawn(field string, do json.RawMessage, items []json.RawMes
 		}
 		if plain {
 			made.Input = item
-		} else if err := checkNoStdin(field+".files", made.Files); err != nil {
-			return nil, err
+		}
+		if !plain || !namesStdin {
+			if err := checkNoStdin(field+".files", made.Files); err != nil {
+				return nil, err
+			}
 		}
 		text := written(&made)
 		if len(text) > queue.MaxInline {

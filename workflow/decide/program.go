@@ -108,12 +108,19 @@ func inputFiles(field string, object json.RawMessage) (json.RawMessage, error) {
 	return json.Marshal(digests)
 }
 
-// checkNoStdin checks the computed files of a call that has arguments. Whoever starts a run chooses the names of its files, and
-// must not be able to replace the input that the definition gives to a command. files can be nil.
+// declaresStdin reports whether the definition itself names a file for stdin. template can be nil.
+func declaresStdin(template json.RawMessage) bool {
+	var sources map[string]json.RawMessage
+	return json.Unmarshal(template, &sources) == nil && sources[queue.StdinFile] != nil
+}
+
+// checkNoStdin checks the computed files of a call that has arguments or an item. The caller of a run chooses the
+// names of its files, and must not be able to replace the input that the definition gives to a command. files can be nil.
 func checkNoStdin(field string, files json.RawMessage) error {
 	list, err := queue.ParseFiles(files)
 	if slices.ContainsFunc(list, func(f queue.File) bool { return f.Name == queue.StdinFile }) {
-		return fault(field, "the file stdin replaces the input of a command: leave out input, args and kwargs, or put the files into a folder")
+		return fault(field, "the file stdin replaces the input of a command: put the files into a folder, "+
+			"or name stdin in files and leave out input, args and kwargs")
 	}
 	return err
 }

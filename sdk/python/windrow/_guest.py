@@ -245,6 +245,8 @@ def run() -> int:
     shares = envelope.endswith(b',"share_files":true}')  # the runner decodes the envelope later
     has_files = envelope.endswith((b',"files":true}', b',"files":true,"share_files":true}'))
     try:
+        if has_files:
+            _shared_files.note_module_files()
         if shares or has_files:
             _shared_files.load()
         if shares:

@@ -56,6 +56,12 @@ def copy(name):
 def mapped():
     bash(command="touch first") >> copy.map(["a", "b"]) >> bash(command="cat a b")
 
+@task(outputs=["*.csv", "dist"])
+def relative():
+    Path("new.csv").write_text("relative")
+    os.makedirs("/tmp/dist/__pycache__")
+    Path("/tmp/dist/__pycache__/a.pyc").touch()
+
 @workflow
 def private():
     write() >> bash(command="test ! -e /data")
@@ -91,6 +97,10 @@ func checkSharedFiles(t *testing.T, c *windrow.Client) {
 	}
 	if err := c.Runs.DownloadFile(t.Context(), run.ID, "/tmp/large", &large); err == nil {
 		t.Error("a file that was moved is still there")
+	}
+	task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "files.relative"})
+	if err != nil || len(task.Files) != 2 || task.Files[0].Name != "dist/__pycache__/a.pyc" || task.Files[1].Name != "new.csv" {
+		t.Errorf("the outputs of a task with relative paths: %s, %v", windrow.JSON(task), err)
 	}
 	if run := finish("exceeds"); run.Error == nil || !strings.Contains(run.Error.Message, "larger than 64 MiB") {
 		t.Errorf("too many bytes give %+v", run.Error)

@@ -17,6 +17,8 @@ from .._tasks import _host
 PRIVATE = frozenset({"/app/site-packages", "/dev", "/etc", "/lib", "/sdk"})
 """Folders of the runtime."""
 
+_WORKING_DIRECTORY = "/app"
+
 _PIECE = 192 << 10
 
 Versions = dict[str, "tuple[int, int, int] | None"]
@@ -43,6 +45,9 @@ _blank: set[str] = set()
 
 _inputs: set[str] = set()
 """The files of the call. They are loaded once, so that a wait does not undo what the function has done with them."""
+
+_module_files: Versions = {}
+"""The working directory as the module has it, before the attempt or an earlier step has changed anything."""
 
 
 class _Cluster(io.RawIOBase):
@@ -202,16 +207,30 @@ def save() -> None:
                     layer.write(piece)
 
 
+def note_module_files() -> None:
+    """Remembers which files belong to the module, so that ``offer_outputs`` can tell them from new ones."""
+    _module_files.update(versions(_WORKING_DIRECTORY))
+
+
 def offer_outputs() -> None:
-    """Sends those files below /tmp that the call keeps."""
-    for path, version in sorted(versions("/tmp").items()):
-        if version and _host.call(_host.OFFER, json.dumps({"path": path, "size": version[0]}).encode()) == b"true":
+    """Sends the files that the call keeps. They are in /tmp, or were written with a relative path."""
+    sources = {path: path for path, version in versions("/tmp", skip_caches=False).items() if version}
+    for path, version in versions(_WORKING_DIRECTORY).items() - _module_files.items():
+        name = "/tmp" + path.removeprefix(_WORKING_DIRECTORY)
+        if version and (name not in sources or _is_newer(path, name)):
+            sources[name] = path
+    for name, path in sorted(sources.items()):
+        if _host.call(_host.OFFER, json.dumps({"path": name, "size": os.path.getsize(path)}).encode()) == b"true":
             with open(path, "rb") as file:
                 while piece := file.read(_PIECE):
                     _host.call(_host.SHARE, piece)
 
 
-def versions(root: str = "/") -> Versions:
+def _is_newer(path: str, other: str) -> bool:
+    return os.stat(path).st_mtime_ns > os.stat(other).st_mtime_ns
+
+
+def versions(root: str = "/", *, skip_caches: bool = True) -> Versions:
     found: Versions = {}
     folders = [root]
     while folders:
@@ -219,7 +238,7 @@ def versions(root: str = "/") -> Versions:
             if not entry.is_dir():
                 status = entry.stat()
                 found[entry.path] = (status.st_size, status.st_mtime_ns, status.st_ino)
-            elif entry.path not in PRIVATE and entry.name != "__pycache__":
+            elif entry.path not in PRIVATE and not (skip_caches and entry.name == "__pycache__"):
                 found[entry.path] = None
                 folders.append(entry.path)
     return found
