@@ -26,7 +26,7 @@ func TestOptions_low(t *testing.T) {
 		{Options{}, 1000 * gib, 5 * gib},
 		{Options{LowBytes: 2 * gib}, gib, 2 * gib},
 		{Options{LowPercent: 50}, 10 * gib, 5 * gib},
-		{Options{LowPercent: 1}, gib, 256 * mib}, // a lower limit would stop checkpoints
+		{Options{LowPercent: 1}, gib, 160 * mib}, // four memtables: a lower limit would stop checkpoints
 	} {
 		tc.opt.Dir = "x"
 		if err := tc.opt.fill(); err != nil {
