@@ -52,7 +52,7 @@
     {:else if fault}
       <div class="wait">
         <p class="fault" role="alert">
-          This page could not be loaded. Perhaps the node was upgraded in the meantime. ({fault})
+          This page could not be loaded. The node may have been upgraded. ({fault})
         </p>
         <button onclick={() => location.reload()}>Reload</button>
       </div>

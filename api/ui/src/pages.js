@@ -8,8 +8,8 @@ export const pages = {
   runs: () => import('./run/RunsPage.svelte'),
   assets: () => import('./assets/AssetsPage.svelte'),
   tasks: () => import('./tasks/TasksPage.svelte'),
-  calendar: () => import('./calendar/CalendarPage.svelte'),
-  capacity: () => import('./capacity/CapacityPage.svelte'),
-  code: () => import('./code/CodePage.svelte'),
+  schedules: () => import('./schedules/SchedulesPage.svelte'),
+  queues: () => import('./queues/QueuesPage.svelte'),
+  modules: () => import('./modules/ModulesPage.svelte'),
   settings: () => import('./settings/SettingsPage.svelte'),
 };

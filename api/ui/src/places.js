@@ -1,7 +1,8 @@
-import Calendar from '@lucide/svelte/icons/calendar-days';
-import Capacity from '@lucide/svelte/icons/gauge';
-import Code from '@lucide/svelte/icons/blocks';
+import Modules from '@lucide/svelte/icons/blocks';
+import Schedules from '@lucide/svelte/icons/calendar-days';
+import Runs from '@lucide/svelte/icons/circle-play';
 import Home from '@lucide/svelte/icons/house';
+import Queues from '@lucide/svelte/icons/inbox';
 import Settings from '@lucide/svelte/icons/settings';
 import Tasks from '@lucide/svelte/icons/list-checks';
 import Workflows from '@lucide/svelte/icons/workflow';
@@ -23,14 +24,14 @@ function readRun(id) {
  */
 export const PLACES = [
   { name: 'home', title: 'Home', icon: Home, load: pages.home, key: 'h' },
-  { name: 'workflows', title: 'Workflows', icon: Workflows, load: pages.workflows, key: 'w' },
-  { name: 'runs', title: 'Runs', load: pages.runs, read: readRun, parent: 'workflows', key: 'r' },
-  { name: 'assets', title: 'Assets', load: pages.assets, parent: 'workflows', key: 'a' },
+  { name: 'runs', title: 'Runs', icon: Runs, load: pages.runs, read: readRun, key: 'r' },
   { name: 'tasks', title: 'Tasks', icon: Tasks, load: pages.tasks, key: 't' },
-  { name: 'calendar', title: 'Calendar', icon: Calendar, load: pages.calendar, key: 'c' },
-  { name: 'capacity', title: 'Capacity', icon: Capacity, load: pages.capacity, key: 'q' },
-  { name: 'code', title: 'Code', icon: Code, load: pages.code, key: 'm' },
-  { name: 'settings', title: 'Settings', icon: Settings, load: pages.settings, key: 's' },
+  { name: 'workflows', title: 'Workflows', icon: Workflows, load: pages.workflows, key: 'w' },
+  { name: 'assets', title: 'Assets', load: pages.assets, parent: 'workflows', key: 'a' },
+  { name: 'schedules', title: 'Schedules', icon: Schedules, load: pages.schedules, key: 's' },
+  { name: 'queues', title: 'Queues', icon: Queues, load: pages.queues, key: 'q' },
+  { name: 'modules', title: 'Modules', icon: Modules, load: pages.modules, key: 'm' },
+  { name: 'settings', title: 'Settings', icon: Settings, load: pages.settings, key: ',' },
 ];
 
 /** place returns the place for a section of the URL. */

@@ -20,7 +20,7 @@ describe('files', () => {
   before(async () => {
     node = await startNode();
     await node.push('copy');
-    view = await open(node.origin, { path: '#/code/copy', width: 1440 });
+    view = await open(node.origin, { path: '#/modules/copy', width: 1440 });
   });
   after(() => node?.stop());
 

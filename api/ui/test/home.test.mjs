@@ -51,8 +51,8 @@ describe('Home', () => {
     await page.getByRole('button', { name: /^Time range/ }).click();
     await page.getByRole('button', { name: 'Last 7 days' }).click();
     await page.getByText('In the last 7 days').waitFor();
-    await page.getByRole('link', { name: 'Capacity' }).click();
-    await page.getByRole('heading', { name: 'Capacity' }).waitFor();
+    await page.getByRole('link', { name: 'Queues', exact: true }).click();
+    await page.getByRole('heading', { name: 'Queues and workers' }).waitFor();
     assert.match(page.url(), /range=168h/);
   });
 
@@ -60,7 +60,7 @@ describe('Home', () => {
     const { page } = view;
     await page.keyboard.press('/');
     await page.getByRole('combobox', { name: 'Search' }).fill('sync_contact');
-    await page.getByRole('option', { name: /There can be more matches/ }).waitFor();
+    await page.getByRole('option', { name: /There may be more matches/ }).waitFor();
     await page.getByRole('combobox', { name: 'Search' }).fill('heic');
     await page
       .getByRole('option', { name: /cannot identify image file/ })
@@ -78,7 +78,7 @@ describe('Home', () => {
     const { page, faults } = view;
     assert.deepEqual(faults, []);
     await page.route('**/v1/**', (r) => r.abort());
-    await page.getByRole('alert').getByText('This node does not respond').waitFor();
+    await page.getByRole('alert').getByText('The node is not responding').waitFor();
     await page.getByRole('button', { name: 'Cluster: No connection' }).waitFor();
     await page.unroute('**/v1/**');
     await page.getByRole('alert').waitFor({ state: 'detached' });

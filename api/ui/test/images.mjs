@@ -11,12 +11,12 @@ test('the screenshots of the docs', async (t) => {
   // Each view has its path, and a text that appears last.
   const views = {
     task: [`tasks/${await first('tasks?state=failure&task=billing.sync_customer')}`, 'Traceback'],
-    capacity: ['capacity', 'postgres'],
+    queues: ['queues', 'postgres'],
     'workflow-runs': ['workflows/nightly-warehouse', 'report'],
     'run-step': [`runs/${await first('runs?workflow=payments')}?node=collect`, 'customer_id=4709'],
     'run-graph': [`runs/${await first('runs?workflow=nightly-warehouse&state=success')}?view=graph`, 'report'],
-    calendar: ['calendar', 'heartbeat'],
-    module: ['code/billing', 'sync_customer'],
+    schedules: ['schedules', 'heartbeat'],
+    module: ['modules/billing', 'sync_customer'],
     home: ['home', '217 rows'],
   };
   const { page } = await open(node.origin, { width: 1200, height: 750 });

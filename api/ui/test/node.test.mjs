@@ -70,7 +70,7 @@ describe('with a real node', () => {
     await page.locator(`#t-${id}`).click();
     const panel = page.getByRole('complementary', { name: 'Task' });
     await panel.getByText('Running').first().waitFor();
-    await panel.getByRole('button', { name: 'Actions of the task' }).click();
+    await panel.getByRole('button', { name: 'Actions for the task' }).click();
     await page.getByRole('menuitem', { name: 'Revoke' }).click();
     await page.getByRole('dialog').getByText('will be stopped immediately').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Revoke' }).click();
@@ -91,7 +91,7 @@ describe('with a real node', () => {
     await page.goto(`${node.origin}/#/tasks`);
     await live(page);
     await node.crash();
-    await page.getByRole('alert').getByText('This node does not respond').waitFor();
+    await page.getByRole('alert').getByText('The node is not responding').waitFor();
     await node.begin();
     await node.api('POST', 'tasks?wait=20s', { task: 'echo.main', queue: 'later' });
     await row(page, 'later', 'Succeeded').first().waitFor();

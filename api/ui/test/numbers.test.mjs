@@ -2,17 +2,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { rate, span } from '../src/base/format.js';
-import { fieldsOf, valueOf } from '../src/base/schema.js';
+
 import { live, open } from './browser.mjs';
 import { startNode, until } from './node.mjs';
 
 test('rounding keeps the size of a number', () =>
   assert.deepEqual([rate(0.025), span(71 * 3_600_000)], ['0.025', '2 d 23 h']));
-
-test('a form leaves a flag null', () => {
-  const [field] = fieldsOf({ properties: { flag: { type: ['boolean', 'null'], default: null } } });
-  assert.equal(valueOf(field, field.text), null);
-});
 
 describe('On a node', () => {
   const NUMBERS = '[1.10,2.0,9007199254740993,0.12345678901234567891]';
@@ -42,7 +37,7 @@ describe('On a node', () => {
       await node.api('PUT', `variables/${key}`, `{"value":${value}}`);
     await go('settings/variables');
     for (const [key, value] of Object.entries({ numbers: NUMBERS, zip: '"10115"' })) {
-      await click(`Actions of ${key}`);
+      await click(`Actions for ${key}`);
       await page.getByRole('menuitem', { name: 'Edit' }).click();
       await click('Save');
       await page.getByText(`Saved ${key}`).waitFor();
@@ -64,7 +59,7 @@ describe('On a node', () => {
       await node.api('PUT', path, body('first'));
       await go(`settings/${tab}`);
       await page.reload();
-      await click('Actions of shared');
+      await click('Actions for shared');
       await page.getByRole('menuitem', { name: 'Edit' }).click();
       await node.api('PUT', path, body('rival'));
       await click('Save');

@@ -1,4 +1,4 @@
-// Tests of Calendar, Code and Settings.
+// Tests of Schedules, Modules and Settings.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
@@ -11,7 +11,7 @@ describe('The web UI', () => {
   let view;
   before(async () => {
     fixture = await startFixture();
-    view = await open(fixture.origin, { path: '#/calendar', width: 1440, height: 900 });
+    view = await open(fixture.origin, { path: '#/schedules', width: 1440, height: 900 });
   });
   after(() => fixture.close());
 
@@ -20,16 +20,16 @@ describe('The web UI', () => {
 
   test('all views look right in each mode', () =>
     tour(fixture.origin, {
-      calendar: [
-        '#/calendar',
+      schedules: [
+        '#/schedules',
         (page) => page.getByRole('img', { name: /^nightly-warehouse: 1 run in the last 24 hours, 1 failed/ }).waitFor(),
       ],
       schedule: [
-        '#/calendar/daily-digest',
+        '#/schedules/daily-digest',
         (page) => page.getByRole('complementary', { name: 'Schedule' }).getByText('does not exist').waitFor(),
       ],
-      code: ['#/code', (page) => page.getByRole('link', { name: 'crm', exact: true }).waitFor()],
-      module: ['#/code/crm', (page) => page.getByText('13 %').waitFor()],
+      modules: ['#/modules', (page) => page.getByRole('link', { name: 'crm', exact: true }).waitFor()],
+      module: ['#/modules/crm', (page) => page.getByText('13 %').waitFor()],
       connections: ['#/settings', (page) => page.getByText('db.example.com:5432').waitFor()],
       variables: ['#/settings/variables', (page) => page.getByText('limits').waitFor()],
       secrets: ['#/settings/secrets', (page) => page.getByText('API token').waitFor()],
@@ -45,7 +45,7 @@ describe('The web UI', () => {
     const context = await newContext();
     const page = await context.newPage();
     await page.route(/\.js$/, (r) => (first.includes(r.request().url().split('=').pop()) ? r.continue() : r.abort()));
-    await page.goto(`${fixture.origin}/#/code`);
+    await page.goto(`${fixture.origin}/#/modules`);
     await page.getByRole('alert').getByText('could not be loaded').waitFor();
     await page.unrouteAll();
     await page.getByRole('button', { name: 'Reload' }).click();
@@ -53,7 +53,7 @@ describe('The web UI', () => {
     await context.close();
   });
 
-  describe('Calendar', () => {
+  describe('Schedules', () => {
     test('creates a schedule after a look at its next times', async () => {
       const { page } = view;
       await page.getByRole('button', { name: 'New schedule' }).click();
@@ -63,9 +63,9 @@ describe('The web UI', () => {
       await dialog.getByLabel('from').fill('1');
       await dialog.getByLabel('into').fill('2');
       await dialog.getByRole('button', { name: 'Every hour' }).click();
-      await dialog.getByRole('region', { name: 'Next times' }).getByRole('listitem').nth(4).waitFor();
+      await dialog.getByRole('region', { name: 'Upcoming runs' }).getByRole('listitem').nth(4).waitFor();
       await dialog
-        .getByText(`windrow schedule put merge crm.merge --cron '0 * * * *' --input '{"from":1,"into":2}'`)
+        .getByText(`windrow schedule set merge crm.merge --cron '0 * * * *' --input '{"from":1,"into":2}'`)
         .waitFor();
       await dialog.getByRole('button', { name: 'Create' }).click();
       await page.getByText('Created merge').waitFor();
@@ -78,10 +78,10 @@ describe('The web UI', () => {
 
     test('runs a schedule now, and undoes its deletion', async () => {
       const { page } = view;
-      await page.getByRole('button', { name: 'Actions of merge' }).click();
+      await page.getByRole('button', { name: 'Actions for merge' }).click();
       await page.getByRole('menuitem', { name: 'Run now' }).click();
       await page.getByText('Started merge').waitFor();
-      await page.getByRole('button', { name: 'Actions of merge' }).click();
+      await page.getByRole('button', { name: 'Actions for merge' }).click();
       await page.getByRole('menuitem', { name: 'Delete' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
       await page.getByRole('link', { name: 'merge', exact: true }).waitFor({ state: 'detached' });
@@ -95,10 +95,10 @@ describe('The web UI', () => {
     });
   });
 
-  describe('Code', () => {
+  describe('Modules', () => {
     test('runs a task with a form of its parameters', async () => {
       const { page } = view;
-      await go('code/crm');
+      await go('modules/crm');
       await page.getByRole('button', { name: 'Run crm.sync_contact' }).click();
       const dialog = page.getByRole('dialog', { name: 'Run crm.sync_contact' });
       await dialog.getByLabel('contact').fill('7');
@@ -112,7 +112,7 @@ describe('The web UI', () => {
 
     test('uploads a file', async () => {
       const { page } = view;
-      await go('code');
+      await go('modules');
       await page.getByRole('button', { name: 'Upload' }).click();
       const dialog = page.getByRole('dialog', { name: 'Upload a module' });
       await dialog.getByLabel('File').setInputFiles({
@@ -132,29 +132,32 @@ describe('The web UI', () => {
       const { page } = view;
       await go('settings');
       await page.getByRole('button', { name: 'Test warehouse' }).click();
-      await page.getByText('Works: PostgreSQL 17.2 with TLS').waitFor();
+      await page.getByText('Connected: PostgreSQL 17.2 with TLS').waitFor();
       await page.getByRole('button', { name: 'Test hubspot' }).click();
       await page.getByText('401 Unauthorized').waitFor();
     });
 
     test('keep the stored password of a connection that is changed', async () => {
       const { page } = view;
-      await page.getByRole('button', { name: 'Actions of warehouse' }).click();
+      await page.getByRole('button', { name: 'Actions for warehouse' }).click();
       await page.getByRole('menuitem', { name: 'Edit' }).click();
-      await page.getByRole('dialog').getByLabel('Port').fill('5433');
+      await page.getByRole('dialog').getByLabel('Description').fill('Orders');
       await page.getByRole('dialog').getByRole('button', { name: 'Save and test' }).click();
-      await row('warehouse').getByText('db.example.com:5433').waitFor();
+      await page.getByText('Saved warehouse').waitFor();
       const { body } = fixture.calls.findLast((c) => c.method === 'PUT');
-      assert.deepEqual([body.port, body.modules, 'password' in body], [5433, ['warehouse'], false]);
+      assert.deepEqual(
+        [body.description, body.port, body.modules, 'password' in body],
+        ['Orders', 5432, ['warehouse'], false],
+      );
     });
 
     test('let modules read a secret', async () => {
       const { page } = view;
       await go('settings/secrets');
-      await page.getByRole('button', { name: 'Actions of hubspot' }).click();
+      await page.getByRole('button', { name: 'Actions for hubspot' }).click();
       await page.getByRole('menuitem', { name: 'Replace' }).click();
       const dialog = page.getByRole('dialog');
-      await dialog.locator('input[type=password]').fill('a new token');
+      await dialog.getByLabel('Secret').fill('a new token');
       await dialog.getByLabel('Modules').fill('crm, billing');
       await dialog.getByLabel('Modules').press('Enter');
       await row('hubspot').getByText('crm, billing').waitFor();
@@ -165,7 +168,7 @@ describe('The web UI', () => {
     test('undo the deletion of a variable', async () => {
       const { page } = view;
       await go('settings/variables');
-      await page.getByRole('button', { name: 'Actions of limits' }).click();
+      await page.getByRole('button', { name: 'Actions for limits' }).click();
       await page.getByRole('menuitem', { name: 'Delete' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
       await row('limits').waitFor({ state: 'detached' });
@@ -183,13 +186,13 @@ describe('The web UI', () => {
       const { page } = view;
       await go('settings/webhooks');
       await page.getByRole('button', { name: 'Test alerts' }).click();
-      await page.getByRole('region', { name: 'Last deliveries of alerts' }).getByText('webhook.test').waitFor();
+      await page.getByRole('region', { name: 'Recent deliveries of alerts' }).getByText('webhook.test').waitFor();
     });
 
     test('change the order of routes', async () => {
       const { page } = view;
       await go('settings/routes');
-      await page.getByRole('button', { name: 'Actions of mail.*' }).click();
+      await page.getByRole('button', { name: 'Actions for mail.*' }).click();
       await page.getByRole('menuitem', { name: 'Move up' }).click();
       await until('the new order', () => fixture.lastChange().body?.routes?.[0].match === 'mail.*');
     });
@@ -221,11 +224,11 @@ describe('The web UI', () => {
 
     test('revoke a token, but only replace that of the administrator', async () => {
       const { page } = view;
-      await page.getByRole('button', { name: 'Actions of intern' }).click();
+      await page.getByRole('button', { name: 'Actions for intern' }).click();
       await page.getByRole('menuitem', { name: 'Revoke' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Revoke' }).click();
       await row('intern').waitFor({ state: 'detached' });
-      await page.getByRole('button', { name: 'Actions of admin' }).click();
+      await page.getByRole('button', { name: 'Actions for admin' }).click();
       await page.getByRole('menuitem', { name: 'Replace' }).click();
       await page.getByRole('dialog').getByRole('button', { name: 'Replace the token' }).click();
       const shown = await page.getByText(/^wrt_/).textContent();
@@ -236,7 +239,7 @@ describe('The web UI', () => {
     test('search the audit log and export it unchanged', async () => {
       const { page } = view;
       await go('settings/audit');
-      await row('Delete connection hubspot').getByText('Refused: forbidden').waitFor();
+      await row('Delete connection hubspot').getByText('Rejected: forbidden').waitFor();
       await page.getByRole('searchbox', { name: 'Search the audit log' }).fill('mail');
       await row('Delete connection hubspot').waitFor({ state: 'detached' });
       const [file] = await Promise.all([

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { Trends } from '../src/capacity/trend.js';
+import { Trends } from '../src/queues/trend.js';
 import { fileOf } from '../src/base/files.js';
 import { about, count } from '../src/base/format.js';
 import { lines } from '../src/base/loglines.js';
-import { weekOf } from '../src/calendar/lanes.js';
-import { pack } from '../src/code/pack.js';
+import { weekOf } from '../src/schedules/lanes.js';
+import { pack } from '../src/modules/pack.js';
 import { axisOf } from '../src/run/axis.js';
 import { timelineOf } from '../src/run/timeline.js';
 import { byDate, level, took, usual } from '../src/workflows/dates.js';

@@ -46,7 +46,7 @@ describe('A run', () => {
     await page.goto(`${fixture.origin}/#/runs`);
     await page.getByRole('link', { name: 'nightly-warehouse' }).first().waitFor();
     assert.equal(await page.getByRole('link', { name: 'warehouse.load' }).count(), 0);
-    await page.getByLabel('Include runs inside other runs').check();
+    await page.getByLabel('Include child runs').check();
     await page.getByRole('link', { name: 'warehouse.load' }).first().waitFor();
     await page.goto(`${fixture.origin}/#/runs/${failed}`);
   });
@@ -85,7 +85,7 @@ describe('A run', () => {
     await dialog.getByText('1 step will run again').waitFor();
     await dialog.getByRole('button', { name: 'Run again' }).click();
     await page.getByRole('status').getByText('1 step will run again', { exact: true }).waitFor();
-    await node().getByRole('button', { name: 'Actions of the step' }).click();
+    await node().getByRole('button', { name: 'Actions for the step' }).click();
     await page.getByRole('menuitem', { name: 'Mark as succeeded' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Mark' }).click();
     await until('the request', () => fixture.lastChange().path.endsWith('/tasks/check/mark'));
@@ -100,13 +100,13 @@ describe('A run', () => {
     await dialog.getByRole('button', { name: 'Run', exact: true }).click();
     await page.getByText('Started nightly-warehouse').waitFor();
     const { body } = fixture.lastChange();
-    assert.deepEqual([body.rerun_of, body.params.full], [failed, true]);
+    assert.deepEqual([body.again, body.params.full], [failed, true]);
   });
 
   test('asks its question with two buttons, and is cancelled after one', async () => {
     const { page } = view;
     await page.goto(`${fixture.origin}/#/runs/${asks}`);
-    await page.getByText('Waits for approval in approve').waitFor();
+    await page.getByText('Waiting for approval in approve').waitFor();
     await page
       .getByRole('form', { name: /Refund/ })
       .getByRole('button', { name: 'Reject' })

@@ -32,7 +32,7 @@ describe('Tasks', () => {
 
   test('say on each row why they failed or wait', async () => {
     const { page } = view;
-    await rows(page).filter({ hasText: 'Waits for the rate limit' }).first().waitFor();
+    await rows(page).filter({ hasText: 'Waiting for the rate limit' }).first().waitFor();
     await page.getByRole('navigation', { name: 'State' }).getByRole('link', { name: 'Failed' }).click();
     await until('only failed ones', () => onlyFailed(page));
     await rows(page).filter({ hasText: 'mailbox unavailable' }).first().waitFor();

@@ -37,7 +37,7 @@ describe('After a backfill with failed items', () => {
 
   test('runs have the days of their schedule', async () => {
     await page
-      .getByText(/the newest in nightly of \w+ [123] Jan, 00:30 CET/)
+      .getByText(/most recently in nightly of \w+ [123] Jan, 00:30 CET/)
       .first()
       .waitFor();
     await go('workflows/nightly');
@@ -62,6 +62,14 @@ describe('After a backfill with failed items', () => {
     await page.keyboard.press('Escape');
   });
 
+  test('a failed map is one bar that counts its failed items', async () => {
+    await go(`runs/${runs[0].id}`);
+    const row = page.getByRole('link', { name: /^charge Failed.* 2 of 3 failed/ });
+    await row.waitFor();
+    const bar = await row.locator('.run').boundingBox();
+    assert.ok(bar.width >= 8 && bar.height >= 12, JSON.stringify(bar));
+  });
+
   test('a repaired item offers no retry, and leads to its step', async () => {
     const { items } = await node.api('GET', `runs/${runs[2].id}/tasks/charge`);
     await pushPython(node, 'rent', 'PRICES.update(harp=20, piano=30)\n');
@@ -69,7 +77,7 @@ describe('After a backfill with failed items', () => {
     await panel().getByRole('button', { name: 'Retry' }).waitFor();
     await live(page);
     await retry(runs[2]);
-    await panel().getByText('Retried or marked as').waitFor();
+    await panel().getByText('Replaced by').waitFor();
     assert.equal(await panel().getByRole('button', { name: 'Retry' }).count(), 0);
     await shoot(page, 'truth-item');
     await panel()
@@ -99,7 +107,11 @@ describe('After a backfill with failed items', () => {
     await go(`runs/${runs[2].id}`);
     await page.getByRole('button', { name: 'Reject' }).click();
     await see('heading', /^Finished in .*, rejected in approve$/);
-    await page.getByText(/Steps were retried or marked, and the time counts from the creation/).waitFor();
+    await page.getByRole('navigation', { name: 'Path' }).getByText('retried').waitFor();
+    await page
+      .getByRole('link', { name: /^charge/ })
+      .getByTitle(/^Earlier attempt: Failed/)
+      .waitFor();
     await page.getByRole('link', { name: /^approve Rejected/ }).click();
     await panel().getByText('Rejected', { exact: true }).waitFor();
     await shoot(page, 'truth-rejected');
@@ -120,13 +132,12 @@ describe('After a backfill with failed items', () => {
 
   test('the header of a workflow has the last run, not the last date', async () => {
     await go('workflows/nightly');
-    await see('link', /^Last finished run: Succeeded/);
+    await see('link', /^Last run: Succeeded/);
     await node.api('POST', `runs/${runs[0].id}/clear`, { failed_only: true, version: 1 });
-    await see('link', /^Last finished run: Failed/);
-    await page.getByText('1 of 3 dates failed').waitFor();
+    await see('link', /^Last run: Failed/);
   });
 
-  test('a rejection that skips its step is one, too, and its wait counts', async () => {
+  test('a rejection that skips its step is one, too', async () => {
     const later = { task: 'rent.send', after: ['ask'] };
     const { id } = await start('form', {
       ask: { approve: { subject: 'How many?', form: { type: 'object', properties: { n: { type: 'integer' } } } } },
@@ -136,28 +147,28 @@ describe('After a backfill with failed items', () => {
     await go(`runs/${id}`);
     await page.getByRole('button', { name: 'Reject' }).click();
     await see('heading', /rejected in ask$/);
-    await page.getByText('The slowest step was ask, which waited').waitFor();
+
     await go('runs');
-    await see('row', /Rejected in ask/);
+    await see('row', /^form .*Rejected .*Rejected in ask/);
     await go('workflows/form');
-    await see('link', /^Last finished run: Rejected/);
+    await see('link', /^Last run: Rejected/);
     const tab = (name) => page.getByRole('main').getByRole('link', { name, exact: true }).click();
     await tab('Definition');
     await tab('Runs');
     await see('gridcell', 'ask: Rejected');
     await tab('Definition');
     await page.reload();
-    await see('link', /^Last finished run: Rejected/);
+    await see('link', /^Last run: Rejected/);
   });
 
   for (const [name, place, tab, role, end] of [
-    ['workflow', () => 'workflows/live-workflow', 'Definition', 'link', /^Last finished run: Succeeded/],
+    ['workflow', () => 'workflows/live-workflow', 'Definition', 'link', /^Last run: Succeeded/],
     ['run', (id) => `runs/${id}`, 'Table', 'heading', /^Succeeded in/],
   ]) {
     test(`the page of a ${name} follows changes after a click on a tab`, async () => {
       const { id } = await start(`live-${name}`, { go: { signal: { name: 'go' } } });
       await go(place(id));
-      await page.getByText(/Last created run: Running|^Running for/).waitFor();
+      await page.getByText(/^1 running$|^Running for/).waitFor();
       await page.getByRole('main').getByRole('link', { name: tab, exact: true }).click();
       await page.locator('main [aria-current]', { hasText: tab }).waitFor();
       await node.api('POST', `runs/${id}/signals/go`, {});
@@ -185,7 +196,7 @@ describe('After a backfill with failed items', () => {
     await panel().getByText('without running').waitFor();
     await node.api('POST', 'workflows/late/pause', {});
     await go(`runs/${(await node.api('POST', 'workflows/late/runs', {})).id}`);
-    await page.getByText('It starts when the workflow is resumed.').waitFor();
+    await page.getByText('It will start when the workflow is resumed.').waitFor();
   });
 
   test('a browser finds a run without the #, and other clients get a 404', async () => {

@@ -58,7 +58,7 @@ test('A durable function shows its line, receives a signal and cleans up', async
   await waits(2);
   await page.goto(`${node.origin}/#/tasks/${id}`);
   await shown.waitFor();
-  await page.getByRole('button', { name: 'Actions of the task' }).click();
+  await page.getByRole('button', { name: 'Actions for the task' }).click();
   await page.getByRole('menuitem', { name: 'Revoke' }).click();
   await page.getByRole('button', { name: 'Revoke', exact: true }).click();
   await page.getByRole('log').getByText('cleaned up').waitFor();

@@ -1,7 +1,7 @@
 // Gives a node a week of work: workflows with past dates, failures of several
 // causes, tasks that wait for different reasons, and people who are asked.
 import { readFile } from 'node:fs/promises';
-import { pack } from '../src/code/pack.js';
+import { pack } from '../src/modules/pack.js';
 import { startNode, until } from './node.mjs';
 
 const DAY = 86_400_000;

@@ -79,7 +79,7 @@ describe('from Home', () => {
   person('a person rejects an approval that has a form, for one of two dates', async () => {
     const ask = region('Needs you').getByRole('listitem').filter({ hasText: 'reminders · Mon 2 Mar' });
     await ask.getByLabel('comment').fill('too early');
-    await page.keyboard.press('Enter');
+    await page.keyboard.press('Enter'); // must not decide the approval
     await look('home');
     await ask.getByRole('button', { name: 'Reject' }).click();
     const [run] = await until('the run ends', async () =>
@@ -155,15 +155,15 @@ describe('from Home', () => {
 
   test('a module is rolled back', async () => {
     await pushPython(node, 'warehouse', '# a change\n');
-    await page.goto(`${node.origin}/#/code/warehouse`);
-    await button('Actions of version 1').click();
+    await page.goto(`${node.origin}/#/modules/warehouse`);
+    await button('Actions for version 1').click();
     await page.getByRole('menuitem', { name: 'Roll back to this version' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
     await page.getByRole('row').filter({ hasText: 'Current' }).getByText('Rollback to version 1').waitFor();
   });
 
   person('a person backfills past dates', async () => {
-    await region('Next').getByRole('link', { name: 'daily-digest' }).click();
+    await region('Upcoming').getByRole('link', { name: 'daily-digest' }).click();
     await button('Backfill').click();
     await button(/^Start \d runs$/).click();
     await page.getByText(/^Backfilling \d dates/).waitFor();
@@ -173,7 +173,7 @@ describe('from Home', () => {
   });
 
   person('a person uploads a module', async () => {
-    await page.getByRole('link', { name: 'Code' }).click();
+    await page.getByRole('link', { name: 'Modules' }).click();
     const text = await (await sourceOf('crm')).text();
     const files = await page.evaluateHandle((source) => {
       const transfer = new DataTransfer();
@@ -203,7 +203,7 @@ describe('from Home', () => {
     const [run] = await runs({ workflow: 'nightly-warehouse', limit: 1 });
     const [failed] = (await node.api('GET', 'tasks?state=failure&task=crm.sync_contact&limit=1')).items;
     const paths = [
-      'home tasks tasks?state=failure&group=cause capacity capacity/mail calendar calendar/heartbeat runs workflows code code/crm code/crm?view=source assets settings'.split(
+      'home tasks tasks?state=failure&group=cause queues queues/mail schedules schedules/heartbeat runs workflows modules modules/crm modules/crm?view=source assets settings'.split(
         ' ',
       ),
       ['variables', 'secrets', 'webhooks', 'routes', 'tokens', 'audit'].map((tab) => `settings/${tab}`),

@@ -102,6 +102,12 @@ describe('With more than a page', () => {
     });
     const text = await download();
     assert.deepEqual([text.match(/^tuning$/gm).length, bands(text)], [3, 4]);
+    await page.getByRole('link', { name: 'Timeline' }).click();
+    await page
+      .getByRole('link', { name: /^wrong/ })
+      .getByTitle(/^Earlier attempt/)
+      .nth(1)
+      .waitFor();
   });
 
   test('a long log is searched from its start, and says what it lacks', async () => {
@@ -118,7 +124,7 @@ describe('With more than a page', () => {
     await see('first words');
   });
 
-  test('the header tells the last finished run from the last created one', async () => {
+  test('the header shows the run that finished last', async () => {
     const older = await start('asks', { ask: { approve: { subject: 'Now?' } } });
     const newer = await start('asks');
     await node.api('POST', `runs/${newer}/cancel`, {});
@@ -127,17 +133,16 @@ describe('With more than a page', () => {
     await click('Approve');
     await end(older);
     await go('workflows/asks');
-    await see('Last finished run: Succeeded');
-    await see('Last created run: Cancelled');
+    await see('Last run: Succeeded');
     await shoot(page, 'whole-header');
+  });
+
+  test('a workflow loads older runs on request', async () => {
     await start('often', { send: { task: 'rent.send' } });
-    await Promise.all(Array.from({ length: 104 }, async () => end(await start('often'))));
+    await Promise.all(Array.from({ length: 44 }, async () => end(await start('often'))));
     await go('workflows/often');
-    await see('Last finished run of the newest 40: Succeeded');
     await click('Older runs');
-    await see('of the newest 80');
-    await click('Older runs');
-    await see('Last finished run: Succeeded');
+    await page.getByRole('button', { name: 'Older runs' }).waitFor({ state: 'detached' });
   });
 
   test('a new time keeps the arguments of a schedule', async () => {
@@ -146,9 +151,9 @@ describe('With more than a page', () => {
       named: '"kwargs":{"n":9007199254740993}',
     })) {
       await node.api('PUT', `schedules/${name}`, `{"cron":"0 2 1 1 *","task":"rent.band",${call}}`);
-      await go('calendar');
+      await go('schedules');
       await page.reload();
-      await click(`Actions of ${name}`);
+      await click(`Actions for ${name}`);
       await page.getByRole('menuitem', { name: 'Edit' }).click();
       await page.getByLabel('Cron expression').fill('0 3 1 1 *');
       await click('Save');
@@ -166,7 +171,7 @@ describe('With more than a page', () => {
     await see('Saved the schedule');
     assert.ok(await page.getByRole('button', { name: 'Backfill past dates' }).isEnabled());
     await page.getByRole('button', { name: 'Undo' }).last().click();
-    await see('often runs only when somebody starts it.');
+    await see('often only runs when started manually.');
     assert.deepEqual(faults, []);
   });
 });

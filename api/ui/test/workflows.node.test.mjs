@@ -60,10 +60,10 @@ describe('with a real node', () => {
   test('its schedule and a backfill show their dates first', async () => {
     const { page } = view;
     await page.goto(`${node.origin}/#/workflows/sales?view=schedule`);
-    await page.getByRole('region', { name: 'Next times' }).getByRole('listitem').nth(4).waitFor();
+    await page.getByRole('region', { name: 'Upcoming runs' }).getByRole('listitem').nth(4).waitFor();
     await page.getByRole('button', { name: 'Weekdays at 09:00' }).click();
     await until('other times', async () =>
-      /, 09:00/.test(await page.getByRole('region', { name: 'Next times' }).textContent()),
+      /, 09:00/.test(await page.getByRole('region', { name: 'Upcoming runs' }).textContent()),
     );
     await page.getByRole('button', { name: 'Save schedule' }).click();
     await page.getByText('Saved the schedule as version 2 of sales').waitFor();
@@ -74,7 +74,7 @@ describe('with a real node', () => {
 
   test('a module is uploaded, and its task runs', async () => {
     const { page } = view;
-    await page.goto(`${node.origin}/#/code`);
+    await page.goto(`${node.origin}/#/modules`);
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Upload' }).click();
     const dialog = page.getByRole('dialog', { name: 'Upload a module' });

@@ -45,7 +45,7 @@ describe('Workflows', () => {
       'workflow-definition': [tab('definition'), (page) => page.getByText('tasks.orders.retry.max').waitFor()],
       'workflow-schedule': [
         tab('schedule'),
-        (page) => page.getByRole('region', { name: 'Next times' }).getByRole('listitem').first().waitFor(),
+        (page) => page.getByRole('region', { name: 'Upcoming runs' }).getByRole('listitem').first().waitFor(),
       ],
     });
   });
@@ -74,23 +74,11 @@ describe('Workflows', () => {
 
   test('pause, with an undo', async () => {
     const { page } = view;
-    await page.getByRole('button', { name: 'Actions of rates' }).click();
+    await page.getByRole('button', { name: 'Actions for rates' }).click();
     await page.getByRole('menuitem', { name: 'Pause' }).click();
     await entry(page, 'rates').getByText('Paused').waitFor();
     await page.getByRole('status').getByRole('button', { name: 'Undo' }).last().click();
     await entry(page, 'rates').getByText('Paused').waitFor({ state: 'detached' });
-  });
-
-  test('are created from YAML that the server checks', async () => {
-    const { page } = view;
-    await page.getByRole('button', { name: 'New workflow' }).click();
-    const dialog = page.getByRole('dialog', { name: 'New workflow' });
-    await until('an example', async () => /crm\.sync_contact/.test(await dialog.getByLabel('Definition').inputValue()));
-    await dialog.getByLabel('Name').fill('hello');
-    await dialog.getByText(/^Valid: /).waitFor();
-    await dialog.getByRole('button', { name: 'Create' }).click();
-    await page.getByText('Saved hello as version 1').waitFor();
-    assert.match(fixture.lastChange().body, /^description: /);
   });
 
   test('show the newest date on the right, and open its nodes with the keyboard', async () => {
@@ -120,7 +108,7 @@ describe('Workflows', () => {
     await dialog.getByLabel('To', { exact: true }).fill('2026-12-03');
     await dialog.getByText('3 runs', { exact: true }).waitFor();
     await dialog
-      .getByText('windrow workflow backfill nightly-warehouse --from 2026-12-01 --to 2026-12-03 --max-active-runs 3')
+      .getByText('windrow backfill create nightly-warehouse --from 2026-12-01 --to 2026-12-03 --max-active-runs 3')
       .waitFor();
     await dialog.getByRole('button', { name: 'Start 3 runs' }).click();
     await page.getByText('Backfilling 3 dates').waitFor();

@@ -26,7 +26,7 @@
       <dd><Steps names={asset.read_by} /></dd>
     </dl>
     <section aria-label="Events">
-      <h3>Newest events</h3>
+      <h3>Latest events</h3>
       <dl class="facts">
         {#each asset.newest ?? [] as e (e.number)}
           <dt>
@@ -35,7 +35,7 @@
           <dd class="mono" style:overflow-wrap="anywhere">{e.extra === undefined ? '' : JSON.stringify(e.extra)}</dd>
         {/each}
       </dl>
-      {#if !asset.newest?.length}<p class="soft">This asset has no event yet.</p>{/if}
+      {#if !asset.newest?.length}<p class="soft">This asset has no events yet.</p>{/if}
     </section>
   {/if}
 </Panel>

@@ -36,7 +36,7 @@
                 <td class="n" data-label="Events">{count(a.events)}</td>
                 <td data-label="Produced by"><Steps names={a.made_by} /></td>
                 <td data-label="Starts">
-                  {#each a.schedules ?? [] as s, i (s)}{i ? ', ' : ''}<a href={route.href('calendar', s)}>
+                  {#each a.schedules ?? [] as s, i (s)}{i ? ', ' : ''}<a href={route.href('schedules', s)}>
                       {s}
                     </a>{:else}–{/each}
                 </td>
@@ -45,13 +45,13 @@
           </tbody>
         </table>
         {#if assets.data.next_cursor}<p class="soft">
-            These are the first {count(MOST)}. To list all, use <code>windrow asset list</code>.
+            Showing the first {count(MOST)}. To list all, use <code>windrow asset list</code>.
           </p>{/if}
       {:else if assets.data}
         <Empty
           icon={Database}
           title="No assets yet"
-          text="An asset is data that one workflow produces and others wait for. Name it in the outlets of a step."
+          text="An asset is data that one workflow produces and others wait for. Declare it in a step's outlets."
         />
       {:else if !assets.fault}
         <Skeleton rows={8} />

@@ -3,6 +3,7 @@
   import { parse } from './exact.js';
   import Form from './Form.svelte';
   import { me, userOf } from './me.svelte.js';
+  import { defaultsOf } from './schema.js';
 
   // The input for a step that waits for a person: a question with its form and
   // its buttons, or the value of a signal. path is the endpoint that receives it.
@@ -26,6 +27,13 @@
   const { approved: field, ...fields } = $derived(asks.form?.properties ?? {});
   const form = $derived(field ? Object.keys(fields).length && { ...asks.form, properties: fields } : asks.form);
   const skips = $derived(Boolean(asks.form) && !field);
+
+  const initial = $derived.by(() => {
+    if (!form?.properties) return asks.default;
+    const values = { ...defaultsOf(form), ...asks.default };
+    if (field) delete values.approved;
+    return values;
+  });
 
   async function send(approved) {
     const blank = approved === false && skips;
@@ -51,10 +59,10 @@
     if (signal) send(); // the Enter key must not decide an approval
   }}
 >
-  {#if !bare}<h2>{signal ? `Waits for the signal ${signal}` : (asks.subject ?? 'Waits for approval')}</h2>{/if}
+  {#if !bare}<h2>{signal ? `Waiting for the signal ${signal}` : (asks.subject ?? 'Waiting for approval')}</h2>{/if}
   {#if signal || form}
     <div>
-      <Form bind:this={inputs} schema={form || undefined} initial={asks.default} label={signal ? 'Input' : 'Answer'} />
+      <Form bind:this={inputs} schema={form || undefined} {initial} label={signal ? 'Input' : 'Answer'} />
     </div>
   {/if}
   {#if others}
@@ -62,8 +70,8 @@
   {:else}
     <div class="buttons">
       {#if asks.assignees?.length && chooses}
-        <select aria-label="You are" bind:value={who} required>
-          <option value="">You are …</option>
+        <select aria-label="Answer as" bind:value={who} required>
+          <option value="">Answer as …</option>
           {#each asks.assignees as a (a)}<option>{a}</option>{/each}
         </select>
       {/if}

@@ -21,7 +21,7 @@
 <ul>
   {#each approvals as a (a.run_id + a.node)}
     <li>
-      <p>{a.subject || `${a.node} waits for approval`}</p>
+      <p>{a.subject || `${a.node} is waiting for approval`}</p>
       <p class="soft small">
         <a class="quiet" href={route.href('runs', a.run_id, { node: a.node })}>
           {a.workflow} · {a.logical_date ? times.runDate(a) : `run ${brief(a.run_id)}`}

@@ -110,17 +110,17 @@
     {#if !contains(text, search)}<p class="soft small">
         No line{attempt && ` of attempt ${attempt}`} contains “{search}”. {older}
       </p>{/if}
-    {#if shortened(text)}<p class="soft small">The log is over the size limit, so a part can be missing.</p>{/if}
-    {#if live && (attempt || !follow)}<p class="soft small">New lines are not read.</p>{/if}
+    {#if shortened(text)}<p class="soft small">The log is over the size limit, so part of it may be missing.</p>{/if}
+    {#if live && (attempt || !follow)}<p class="soft small">New lines are not being loaded.</p>{/if}
   {:else if attempt && !fault}
-    <p class="soft">This attempt has written no log.</p>
+    <p class="soft">This attempt has no log output.</p>
   {:else if !fault && (live || text === '')}
     <p class="soft">
       {first > 1
-        ? 'These attempts have written no log. Older ones are not kept.'
+        ? 'These attempts have no log output. Older attempts are no longer stored.'
         : live
-          ? 'Nothing written yet.'
-          : 'This task has written no log.'}
+          ? 'No log output yet.'
+          : 'This task has no log output.'}
     </p>
   {/if}
 </section>

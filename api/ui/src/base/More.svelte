@@ -8,7 +8,7 @@
 {#if list.more}
   <button onclick={() => list.extend()}>Show more</button>
 {:else if list.rest}
-  <p class="soft">The first {count(list.items.length)} are shown.</p>
+  <p class="soft">Showing the first {count(list.items.length)}.</p>
 {/if}
 
 <style>

@@ -2,13 +2,18 @@
   import { label, tone } from './states.js';
 
   // The state of a task, run, node, worker or server: a coloured mark and a word.
-  // Only failures have a coloured word, so that they stand out in a list. A node
+  // Only failures and rejections have a coloured word, so that they stand out in a list. A node
   // that did not run because of another one is no failure of its own.
   let { state, text = label(state), badge = false } = $props();
   const hollow = $derived(tone(state) === 'waiting' || state === 'upstream_failed');
 </script>
 
-<span class="state t-{tone(state)}" class:badge class:strong={state !== 'upstream_failed'}>
+<span
+  class="state t-{tone(state)}"
+  class:badge
+  class:rejected={state === 'rejected'}
+  class:strong={state !== 'upstream_failed'}
+>
   <i class:hollow class:moves={tone(state) === 'running'}></i>{text}
 </span>
 
@@ -50,5 +55,9 @@
     to {
       box-shadow: 0 0 0 3px var(--tone-soft);
     }
+  }
+  .state.rejected {
+    color: var(--tone);
+    font-weight: 500;
   }
 </style>

@@ -30,8 +30,7 @@
     <h1>{client.token ? 'This token is not valid' : 'Enter your access token'}</h1>
   {/if}
   <p class="soft">
-    You find the administrator's token in the data directory of the first server. This tab keeps the token until you
-    close it.
+    The admin token is in the first server's data directory. Your browser forgets it when you close this tab.
   </p>
   <div>
     <!-- svelte-ignore a11y_autofocus -->

@@ -9,7 +9,11 @@ const EARLY = 2000;
 /** Problem is an error response of the node. Its status is 0 if there was no response. */
 export class Problem extends Error {
   constructor(status, body) {
-    super(body?.detail || body?.title || (status ? `the node answered ${status}` : 'No connection to the node'));
+    super(
+      body?.detail ||
+        body?.title ||
+        (status ? `The node responded with status ${status}` : 'No connection to the node'),
+    );
     this.status = status;
     this.code = body?.code ?? '';
   }
@@ -119,7 +123,7 @@ class Client {
     form.append(part, JSON.stringify(body));
     for (const { name, file } of files) {
       if (/["\r\n]/.test(name))
-        throw new Error(`Browsers cannot send the name ${name}: remove its quotes and line breaks`);
+        throw new Error(`Browsers can't upload a file named ${name}: remove its quotes and line breaks`);
       form.append(name, file);
     }
     const headers = { 'Idempotency-Key': key() };
@@ -159,7 +163,7 @@ function fetchWithProgress(url, init) {
     for (const [name, value] of Object.entries(init.headers)) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded, total }) => init.onprogress({ loaded, total });
     request.onload = () => resolve(new Response(request.response, { status: request.status }));
-    request.onerror = () => reject(new TypeError('The upload has failed'));
+    request.onerror = () => reject(new TypeError('The upload failed'));
     request.onabort = () => reject(init.signal.reason);
     init.signal.addEventListener('abort', () => request.abort());
     request.send(init.body);

@@ -6,7 +6,7 @@ export const exactly = (text) =>
     if (typeof value !== 'number' || String(value) === context?.source) return value;
     if (JSON.rawJSON) return JSON.rawJSON(context.source);
     if (/\d{16}/.test(String(value).replace('.', '')) || Math.abs(value) > Number.MAX_SAFE_INTEGER)
-      throw new RangeError('This browser would round a long number: update it, or use the command line.');
+      throw new RangeError('This browser would round a long number. Update the browser, or use the CLI.');
     return value;
   });
 
@@ -14,6 +14,7 @@ export const exactly = (text) =>
 const VALUES = new Set([
   'args',
   'default',
+  'definition',
   'extra',
   'form',
   'headers',

@@ -91,10 +91,10 @@ const assets = (rule, inner) => {
 
 function clockOf(d) {
   if (d.cron) return `${cronText(d.cron)}${d.timezone ? `, ${d.timezone}` : ''}`;
-  if (d.every) return `every ${typeof d.every === 'number' ? `${d.every} s` : d.every}`;
-  if (d.solar) return `${d.solar.event} at ${d.solar.latitude}, ${d.solar.longitude}`;
+  if (d.every) return `every ${typeof d.every === 'string' ? d.every : `${JSON.stringify(d.every)} s`}`;
+  if (d.solar) return `${d.solar.event} at ${JSON.stringify(d.solar.latitude)}, ${JSON.stringify(d.solar.longitude)}`;
   if (d.next) return `computed by ${d.next.task}`;
-  return d.at ? 'at given times' : '';
+  return d.at ? 'at fixed times' : '';
 }
 
 /** when describes the ticks of a schedule, which can be only a cron expression. */
@@ -112,3 +112,10 @@ const PLAIN = new Set(['dependency', 'skipped', 'revoked', 'marked']);
 
 /** errorText returns an error with its type, because a KeyError has only a key as its message. */
 export const errorText = (e) => (!e.message ? e.type : PLAIN.has(e.type) ? e.message : `${e.type}: ${e.message}`);
+
+/** namesOf splits a comma-separated list of names. */
+export const namesOf = (text = '') =>
+  text
+    .split(',')
+    .map((name) => name.trim())
+    .filter(Boolean);

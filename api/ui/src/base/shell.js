@@ -12,7 +12,7 @@ export function split(label, line) {
   for (const [, space, single, double, escaped, plain] of line.matchAll(PIECE)) {
     if (!space) {
       const text = single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped ?? plain;
-      if (text === undefined) throw new Error(`${label}: a quote is not closed, or a backslash has nothing after it`);
+      if (text === undefined) throw new Error(`${label}: a quote is not closed, or the line ends with a backslash`);
       words.push((inWord ? words.pop() : '') + text);
     }
     inWord = !space;

@@ -66,12 +66,18 @@ export function shownState(t) {
   return t.result?.approved === true ? 'approved' : t.result?.approved === false ? 'rejected' : 'answered';
 }
 
+/** runState returns the state to show for a run. To the API, a run with a rejected approval has succeeded. */
+export function runState(run) {
+  if (!runEnded(run.state)) return run.paused ? 'paused' : run.state;
+  return run.state === 'success' && run.rejected?.length ? 'rejected' : run.state;
+}
+
 /** retried reports whether a failed task has run again, alone or with its map. */
 export const retried = (t) => Boolean(t.retried_as);
 
 /** handled returns the prefix for the error of a task that needs no more attention. */
 export const handled = (task) =>
-  retried(task) ? (task.run_id ? 'Retried or marked · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : '';
+  retried(task) ? (task.run_id ? 'Retried · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : '';
 
 /** codeless reports whether a task is a step that runs nothing in a sandbox, such as a map. */
 export const codeless = (t) => t.module === 'windrow' && !t.version;

@@ -64,6 +64,11 @@ class Times {
     localStorage.setItem(ZONE, zone);
   }
 
+  /** zoneName is the IANA name of the zone in which times are shown and typed. */
+  get zoneName() {
+    return this.zone || Intl.DateTimeFormat().resolvedOptions().timeZone;
+  }
+
   /** label describes the range. */
   get label() {
     return this.name ? RANGES[this.name].label : `${this.at(route.query.since)} – ${this.at(route.query.until)}`;

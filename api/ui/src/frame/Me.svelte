@@ -13,7 +13,7 @@
     identity && [
       ...rolesOf(identity).map((text) => ({ text, disabled: true })),
       {
-        text: identity.person ? 'Sign out' : 'Forget the token',
+        text: identity.person ? 'Sign out' : 'Sign out',
         icon: LogOut,
         run: () => signOut().catch((fault) => toasts.fail(fault)),
       },

@@ -48,7 +48,6 @@
       name="ns"
       aria-label="Name of a namespace"
       placeholder="Name"
-      maxlength="63"
       required
       spellcheck="false"
       autocapitalize="off"

@@ -18,7 +18,7 @@
     {#if approvals.length}
       <Approvals {approvals} />
     {:else}
-      <p class="soft">Nobody waits for your approval.</p>
+      <p class="soft">No approvals are waiting.</p>
     {/if}
   </div>
 </Popover>

@@ -15,7 +15,7 @@
 
 <div role="alert">
   <Lost />
-  <span>This node does not respond. You see data from {times.clock(client.lost)}. Retrying …</span>
+  <span>The node is not responding. Showing data from {times.clock(client.lost)}. Retrying …</span>
   <b aria-hidden="true">{age} old</b>
 </div>
 

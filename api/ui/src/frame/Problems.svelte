@@ -7,14 +7,14 @@
   // the place where it can be solved.
   let { problems } = $props();
 
-  const PLACE = { webhook: ['settings', 'webhooks'], schedule: ['calendar'], backfill: ['calendar'] };
-  const href = (p) => route.href(...(PLACE[p.about] ?? ['capacity']));
+  const PLACE = { webhook: ['settings', 'webhooks'], schedule: ['schedules'], backfill: ['schedules'] };
+  const href = (p) => route.href(...(PLACE[p.about] ?? ['queues']));
 </script>
 
 {#each problems as p (p.about + p.name + p.text)}
   <a class="t-{p.severity === 'error' ? 'failure' : 'retry'}" href={href(p)}><Warning /><span>{p.text}</span></a>
 {:else}
-  <p class="t-success"><Fine /><span>No server, worker, queue, schedule or webhook reports a problem.</span></p>
+  <p class="t-success"><Fine /><span>All servers, workers, queues, schedules and webhooks are healthy.</span></p>
 {/each}
 
 <style>

@@ -17,8 +17,8 @@
 
   const phone = new MediaQuery('max-width: 720px');
 
-  // A phone has room for three places; the others are in a menu.
-  const FIRST = ['home', 'workflows', 'tasks'];
+  // A phone has room for four pages; the others are in a menu.
+  const FIRST = ['home', 'runs', 'tasks', 'workflows'];
   const rest = $derived(
     shown
       .filter((p) => !FIRST.includes(p.name))
@@ -26,7 +26,7 @@
   );
 </script>
 
-<nav aria-label="Places">
+<nav aria-label="Main">
   <a class="brand" href={route.href('home')} aria-label="Windrow, Home"><Logo /><span>Windrow</span></a>
   <div class="space"><Namespace icon={Globe} /></div>
   {#each shown as p (p.name)}
@@ -45,7 +45,7 @@
   <div class="theme"><Me /><ThemeMenu /></div>
   {#if phone.current}
     <div class="more">
-      <Menu label="More places" items={rest}>
+      <Menu label="More pages" items={rest}>
         {#snippet trigger()}<More size={18} /><span>More</span>{/snippet}
       </Menu>
     </div>
@@ -153,7 +153,7 @@
       max-width: 96px;
       width: auto;
       min-height: 48px;
-      padding: 0 12px;
+      padding: 0 4px;
       border: 0;
       background: none;
       box-shadow: none;

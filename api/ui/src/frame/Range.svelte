@@ -3,14 +3,15 @@
   import Clock from '@lucide/svelte/icons/clock';
   import Popover from '../base/Popover.svelte';
   import { RANGES, times } from '../base/times.svelte.js';
+  import { toasts } from '../base/toasts.svelte.js';
+  import { readTime, wallClock } from '../base/zones.js';
 
   // The time range and the time zone of all views.
   let open = $state(false);
   const zones = $derived(open ? Intl.supportedValuesOf('timeZone') : []); // takes milliseconds
   const own = $derived(open ? Intl.DateTimeFormat().resolvedOptions().timeZone : '');
 
-  const local = (ms) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
-  const ends = $derived(open ? times.ends().map(local) : ['', '']);
+  const ends = $derived(open ? times.ends().map((ms) => wallClock(ms, times.zoneName)) : ['', '']);
 
   function pick(name) {
     open = false;
@@ -20,8 +21,13 @@
   function fix(event) {
     event.preventDefault();
     const form = new FormData(event.target);
-    open = false;
-    times.fix(Date.parse(String(form.get('from'))), Date.parse(String(form.get('to'))));
+    const read = (name) => Date.parse(readTime(String(form.get(name)), times.zoneName));
+    try {
+      times.fix(read('from'), read('to'));
+      open = false;
+    } catch (fault) {
+      toasts.fail(fault);
+    }
   }
 
   function useZone(event) {
@@ -42,7 +48,7 @@
   <form onsubmit={fix}>
     <label>From <input type="datetime-local" name="from" value={ends[0]} required /></label>
     <label>To <input type="datetime-local" name="to" value={ends[1]} required /></label>
-    {#if times.zone}<p class="soft small">Enter both in {own} time.</p>{/if}
+
     <button>Apply</button>
   </form>
   <label class="zone">

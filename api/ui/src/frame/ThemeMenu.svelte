@@ -9,7 +9,7 @@
   const items = [
     { text: 'Light', icon: Sun, run: () => theme.use('light') },
     { text: 'Dark', icon: Moon, run: () => theme.use('dark') },
-    { text: 'Like the system', icon: System, run: () => theme.use('') },
+    { text: 'System', icon: System, run: () => theme.use('') },
   ];
 </script>
 

@@ -10,7 +10,7 @@
 
 <header>
   <button class="search" aria-keyshortcuts="/ Control+K" onclick={onsearch}>
-    <Search /><span class="cut">Search an argument, name or error</span><i data-keys={mac ? '⌘K' : 'Ctrl K'}></i>
+    <Search /><span class="cut">Search by name, argument or error</span><i data-keys={mac ? '⌘K' : 'Ctrl K'}></i>
   </button>
   <div class="end">
     <Health />

@@ -1,7 +1,7 @@
 import { client } from '../base/client.svelte.js';
 import { brief, callText, errorText } from '../base/format.js';
 import { route } from '../base/route.svelte.js';
-import { handled, shownState } from '../base/states.js';
+import { handled, runState, shownState } from '../base/states.js';
 import { PLACES } from '../places.js';
 
 // Number of tasks among the results.
@@ -23,7 +23,7 @@ export class Finder {
   /** open reads the names that are searched in the browser. */
   open() {
     this.results = places('');
-    this.#names = Promise.all([list('workflows', 'Workflow', 'workflows'), list('queues', 'Queue', 'capacity')]).then(
+    this.#names = Promise.all([list('workflows', 'Workflow', 'workflows'), list('queues', 'Queue', 'queues')]).then(
       (all) => all.flat(),
     );
   }
@@ -71,14 +71,14 @@ const runResult = (r) => ({
   kind: 'Run',
   text: r.workflow || r.kind,
   detail: brief(r.id),
-  state: r.state,
+  state: runState(r),
   href: route.href('runs', r.id),
 });
 
 // The last result leads to the whole list, unless the first page is known to have all matches.
 async function tasks(q, signal) {
   const page = await client.get('tasks', { q, limit: MOST }, signal).catch(() => null);
-  const rest = page && !page.next_cursor ? [] : [{ ...allTasks(q), detail: 'There can be more matches' }];
+  const rest = page && !page.next_cursor ? [] : [{ ...allTasks(q), detail: 'There may be more matches' }];
   return [...(page?.items ?? []).map(taskResult), ...rest];
 }
 

@@ -63,7 +63,7 @@
       {/each}
     </ul>
   {:else}
-    <p class="none"><Fine />No failure needs attention</p>
+    <p class="none"><Fine />No failures need attention</p>
   {/if}
 </Section>
 

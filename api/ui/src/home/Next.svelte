@@ -7,10 +7,10 @@
   let { next } = $props();
 
   const SHOWN = 8;
-  const href = (n) => (n.workflow ? route.href('workflows', n.workflow) : route.href('calendar', n.schedule));
+  const href = (n) => (n.workflow ? route.href('workflows', n.workflow) : route.href('schedules', n.schedule));
 </script>
 
-<Section title="Next" href={route.href('calendar')}>
+<Section title="Upcoming" href={route.href('schedules')}>
   <ol>
     {#each next.slice(0, SHOWN) as n (n.schedule + n.at)}
       <li>

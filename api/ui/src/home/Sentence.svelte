@@ -22,12 +22,12 @@
     </a>
     {failed === 1 ? 'is' : 'are'} open{#if failed > 1}, for {many(reasons, 'reason')}{/if}.
   {:else if now.problems.some((p) => p.severity === 'error')}
-    No failure is open, but the cluster needs attention.
+    No open failures, but the cluster needs attention.
   {:else}
-    No failure is open.
+    No open failures.
   {/if}
   {#if unused}
-    <span>{when}, no task has finished.</span>
+    <span>{when}, no tasks have finished.</span>
   {:else}
     <span>
       {when}, <a href={route.href('tasks', '', { state: 'success' })}>{many(now.ended.success, 'task')} succeeded</a>.

@@ -23,7 +23,7 @@ PY
 <section class="card" aria-labelledby="start">
   <h2 id="start">Run your first task</h2>
   <p class="soft">
-    A task is a Python function. Upload one and run it, and it appears here. JavaScript and WebAssembly work, too.
+    A task is a Python function. Upload one and run it to see it here. JavaScript and WebAssembly work, too.
   </p>
   <div>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
@@ -31,8 +31,8 @@ PY
     <Copy text={commands} label="Copy commands" />
   </div>
   <p class="buttons">
-    <a class="button main" href={route.href('code')}>Upload a module</a>
-    <a class="button" href="docs">Read the API description</a>
+    <a class="button main" href={route.href('modules')}>Upload a module</a>
+    <a class="button" href="docs">Read the API reference</a>
   </p>
 </section>
 

@@ -29,7 +29,7 @@
 
 {#if history.all}
   <div>
-    <Chart title="Wait per attempt" at={history.at} series={lines('wait_ms')} format={span} {onselect} />
+    <Chart title="Wait time per attempt" at={history.at} series={lines('wait_ms')} format={span} {onselect} />
     <Chart title="Run time per attempt" at={history.at} series={lines('run_ms')} format={span} {onselect} />
     <Chart title="Total run time" at={history.at} series={total} format={span} {onselect} />
   </div>

@@ -74,7 +74,7 @@
 <Dialog
   open={Boolean(run)}
   title={node ? `Run ${node} again` : 'Run all steps again'}
-  text="The steps run in the same run, with the same parameters and the current version of the code."
+  text="The steps run again within this run, with the same parameters and the current version of the code."
   onclose={() => (run = undefined)}
 >
   <form class="dialog-form" onsubmit={start}>

@@ -2,6 +2,7 @@
   import Pencil from '@lucide/svelte/icons/pencil';
   import { ABSENT, client, ifVersion } from '../base/client.svelte.js';
   import Copy from '../base/Copy.svelte';
+  import Form from '../base/Form.svelte';
   import { count, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import { inZone, times } from '../base/times.svelte.js';
@@ -14,12 +15,15 @@
   // dates, note and result.
   let { run, ondone } = $props();
 
-  let note = $state('');
+  const NOTE = { properties: { note: { title: 'Note', type: 'string', format: 'textarea' } } };
+
+  let form = $state();
+  let initial = $state.raw();
   let editing = $state(false);
   let version = ABSENT; // of the note that is being edited
 
   function edit() {
-    note = run.note ?? '';
+    initial = { note: run.note ?? '' };
     version = run.note_version ?? ABSENT;
     editing = true;
   }
@@ -30,7 +34,7 @@
       await client.fetch(`runs/${encodeURIComponent(run.id)}/note`, {
         method: 'PUT',
         headers: { 'Content-Type': 'application/json', ...ifVersion(version) },
-        body: JSON.stringify({ note }),
+        body: JSON.stringify(form.value()),
       });
       await ondone();
       toasts.show('Saved the note');
@@ -43,7 +47,7 @@
 
   const STARTED = {
     manual: 'Manually',
-    scheduled: 'By its schedule',
+    scheduled: 'By a schedule',
     backfill: 'By a backfill',
     child: 'By another task',
     asset: 'By an asset event',
@@ -61,7 +65,7 @@
       ['Created', times.exact(run.created_at)],
       ['Finished', times.exact(run.finished_at)],
       [
-        'Waited in the queue',
+        'Time in queue',
         !run.cleared && run.started_at && span(Date.parse(run.started_at) - Date.parse(run.created_at)),
       ],
       [run.workflow ? 'Steps' : 'Tasks', count(run.task_count)],
@@ -88,12 +92,12 @@
           {run.workflow}, version {run.version} of its definition
         </a>
       </dd>{/if}
-    {#if run.modules}<dt>{run.cleared && !run.finished_at ? 'Code from now on' : 'Code'}</dt>
+    {#if run.modules}<dt>{run.cleared && !run.finished_at ? 'Current code' : 'Code'}</dt>
       <dd>{run.modules.join(', ')}</dd>{/if}
     {#if run.schedule}<dt>Schedule</dt>
-      <dd><a href={route.href('calendar', run.schedule)}>{run.schedule}</a></dd>{/if}
+      <dd><a href={route.href('schedules', run.schedule)}>{run.schedule}</a></dd>{/if}
     {#if run.parent}<dt>Started by</dt>
-      <dd><a href={route.href('tasks', run.parent)}>the task that contains it</a></dd>{/if}
+      <dd><a href={route.href('tasks', run.parent)}>the parent task</a></dd>{/if}
     {#if run.cause}<dt>Cause</dt>
       <dd><a href={route.href('tasks', run.cause)}>the task that failed</a></dd>{/if}
     {#each facts as [name, value] (name)}<dt>{name}</dt>
@@ -104,13 +108,15 @@
       <dd>
         {#if editing}
           <form onsubmit={save}>
-            <textarea rows="3" maxlength="4000" aria-label="Note" bind:value={note}></textarea>
+            <Form bind:this={form} schema={NOTE} {initial} />
             <div class="buttons">
               <button class="main">Save</button><button type="button" onclick={() => (editing = false)}>Cancel</button>
             </div>
           </form>
         {:else}
-          {run.note || '–'}{#if run.note_by}<span class="soft">&ensp;by {run.note_by}</span>{/if}
+          <span style:white-space="pre-wrap">{run.note || '–'}</span>{#if run.note_by}<span class="soft">
+              &ensp;by {run.note_by}
+            </span>{/if}
           <button class="plain icon small" aria-label="Edit the note" onclick={edit}>
             <Pencil size={14} />
           </button>
@@ -122,7 +128,9 @@
     {#if run.params && Object.keys(run.params).length}<Value label="Parameters" value={run.params} />{/if}
     {#if run.events?.length}<Value label="Asset events" value={run.events} />{/if}
     {#if 'result' in run && run.result !== null}<Value label="Result" value={run.result} />{/if}
-    {#if run.result_too_large}<p class="soft">The result is too large. See the results of the tasks.</p>{/if}
+    {#if run.result_too_large}<p class="soft">
+        The result is too large. Open the individual tasks to see their results.
+      </p>{/if}
     {#if run.workflow}<Files {run} />{/if}
   </div>
 </div>

@@ -35,7 +35,7 @@
     <button class="small" onclick={() => (all = true)}>Show {count(items.first.length - shown.length)} more</button>
   {:else if shown.length < items.total}
     <p class="soft small">
-      To find one of the others, <a href={route.href('tasks', '', { task: items.first[0]?.task.task })}>
+      To find another item, <a href={route.href('tasks', '', { task: items.first[0]?.task.task })}>
         search the tasks
       </a> for its argument.
     </p>

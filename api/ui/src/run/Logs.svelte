@@ -63,9 +63,9 @@
     try {
       const all = await read(Infinity);
       save(`run-${brief(run.id)}.log`, new Blob(fileOf(all)));
-      if (all.gaps.length) toasts.show('The file is incomplete. Its first lines say why.');
+      if (all.gaps.length) toasts.show('The download is incomplete. The first lines of the file explain why.');
     } catch (f) {
-      toasts.fail(abort.signal.aborted ? new Error('The download has stopped, because you left the logs.') : f);
+      toasts.fail(abort.signal.aborted ? new Error('The download was cancelled because you left the Logs tab.') : f);
     }
     saving = false;
   }
@@ -93,14 +93,14 @@
 {:else if search}
   <p class="soft" role="status">Found in {count(matches.length)} of {many(got.logs.length, 'task')}. {SCOPE}</p>
 {:else if !matches.length}
-  <p class="soft">No task of this run has run code.</p>
+  <p class="soft">This run has no logs, because none of its tasks has run yet.</p>
 {/if}
 {#each got?.gaps ?? [] as gap (gap)}<p class="soft">{gap}</p>{/each}
 <section aria-label="Logs">
   {#each matches.slice(0, want) as t (t.id)}
     <h2>
       {#if t.state}<State state={t.state} />{/if}
-      {#if t.retried}<span class="tag">retried or marked</span>{/if}
+      {#if t.retried}<span class="tag">retried</span>{/if}
       <a class="quiet cut" href={route.href('tasks', t.id)}>
         {t.name}{#if t.call}<span>{t.call}</span>{/if}
       </a>
@@ -118,7 +118,7 @@
 {#if ready && (!got.whole || matches.length > want)}
   <p>
     <button onclick={() => (want += 4 * PAGE)}>Show more</button>
-    <span class="soft">The first {count(want)} tasks are shown.</span>
+    <span class="soft">Showing the first {count(want)} tasks.</span>
   </p>
 {/if}
 

@@ -108,7 +108,7 @@
     {#if node?.state === 'failure'}<button class="small" onclick={() => onagain(name)}>
         <Again size={14} />Retry
       </button>{/if}
-    <Menu label="Actions of the step" items={menu} />
+    <Menu label="Actions for the step" items={menu} />
   {/snippet}
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if node}
@@ -123,7 +123,7 @@
       {/key}
     {:else if node.waits_for === 'upstream' && node.upstream?.length}
       <p>
-        Waits for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{others(node)}.
+        Waiting for {#each node.upstream as n, i (n)}{i ? ', ' : ''}<a href={to(n)}>{n}</a>{/each}{others(node)}.
       </p>
     {/if}
     {#key node.task_id}

@@ -23,8 +23,8 @@
 
   function outcome(r) {
     if (r.error) return errorText(r.error);
-    if (r.approval) return r.approval.subject ?? 'Waits for approval';
-    if (r.waits_for) return r.upstream?.length ? `Waits for ${r.upstream.join(', ')}${others(r)}` : waitText(r);
+    if (r.approval) return r.approval.subject ?? 'Waiting for approval';
+    if (r.waits_for) return r.upstream?.length ? `Waiting for ${r.upstream.join(', ')}${others(r)}` : waitText(r);
     if (r.result_digest) return 'A large value';
     return r.state === 'success' && 'result' in r ? JSON.stringify(r.result).replace(/^(.{160}).+/su, '$1 …') : '';
   }

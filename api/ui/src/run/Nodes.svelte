@@ -66,7 +66,7 @@
   </div>
 {/if}
 {#if shown === 'timeline'}
-  <Timeline {timeline} {rows} bundles={view.bundles} node={route.query.node} {href} />
+  <Timeline {timeline} {rows} earlier={view.earlier} bundles={view.bundles} node={route.query.node} {href} />
 {:else if shown === 'table'}
   <NodeTable {rows} start={timeline.start} bundles={view.bundles} node={route.query.node} {href} />
 {:else if plan}

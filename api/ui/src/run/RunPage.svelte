@@ -97,6 +97,12 @@
             <span aria-hidden="true">/</span>
             <span {@attach times.hint(run.logical_date ?? run.created_at)}>{times.runDate(run)}</span>
             {#if run.type && run.type !== 'scheduled'}<span class="tag">{run.type}</span>{/if}
+            {#if run.cleared}<span
+                class="tag"
+                title="Steps were retried or marked. The duration includes the time before that."
+              >
+                retried
+              </span>{/if}
             {#if run.late}<span class="tag t-retry">Late</span>{/if}
           </nav>
           <div class="buttons">
@@ -107,7 +113,7 @@
                 <Again />Run again<span class="wide"> with changes</span>
               </button>{/if}
             {#if !over}<button onclick={() => cancelRun(run, view.refresh)}><Cancel />Cancel</button>{/if}
-            <Menu label="Actions of the run" items={menu} />
+            <Menu label="Actions for the run" items={menu} />
           </div>
         </header>
         <h1

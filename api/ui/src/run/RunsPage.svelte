@@ -8,16 +8,19 @@
   import Page from '../base/Page.svelte';
   import { Pages } from '../base/pages.svelte.js';
   import { route } from '../base/route.svelte.js';
+  import RunButton from '../base/RunButton.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import State from '../base/State.svelte';
-  import { label, runEnded } from '../base/states.js';
+  import StateFilter from '../base/StateFilter.svelte';
+  import { label, runEnded, runState, tone } from '../base/states.js';
   import { changes } from '../base/stream.svelte.js';
   import Time from '../base/Time.svelte';
   import { times } from '../base/times.svelte.js';
   import { took } from '../workflows/dates.js';
+  import StartRun from '../workflows/StartRun.svelte';
   import RunPage from './RunPage.svelte';
 
-  const STATES = ['', 'failed', 'running', 'queued', 'success', 'cancelled'];
+  const STATES = ['', 'failed', 'queued', 'running', 'success', 'cancelled'];
 
   const runs = new Pages('runs');
   const filter = $derived({ state: route.query.run, kind: route.query.kind, workflow: route.query.workflow });
@@ -41,6 +44,17 @@
     };
   });
 
+  const states = $derived(
+    STATES.map((state) => ({
+      text: state ? label(state) : 'All',
+      tone: state && tone(state),
+      href: route.href('runs', '', { run: state }),
+      current: state === (filter.state ?? ''),
+    })),
+  );
+
+  let start = $state();
+
   const name = (r) =>
     r.workflow ?? (r.calls?.length ? `${r.calls.slice(0, 2).join(', ')}${r.calls.length > 2 ? ', …' : ''}` : r.kind);
   // How a run came about: the kind of a canvas, or who started a workflow.
@@ -60,35 +74,26 @@
 {:else}
   <Page
     title={filter.workflow ? `Runs of ${filter.workflow}` : 'Runs'}
-    up={{ text: filter.workflow || 'Workflows', href: route.href('workflows', filter.workflow) }}
+    up={filter.workflow && { text: filter.workflow, href: route.href('workflows', filter.workflow) }}
+    wide
   >
-    <form role="search" aria-label="Filter runs" onsubmit={(e) => e.preventDefault()}>
-      {#each STATES as s (s)}
-        <a
-          class="button small"
-          href={route.href('runs', '', { run: s })}
-          aria-current={(filter.state ?? '') === s ? 'true' : undefined}
-        >
-          {s ? label(s) : 'All'}
-        </a>
-      {/each}
-      <select
-        class="small"
-        aria-label="Kind"
-        value={filter.kind ?? ''}
-        onchange={(e) => set({ kind: e.currentTarget.value })}
-      >
+    {#snippet actions()}
+      <RunButton noun="workflow" load={() => client.all('workflows')} onpick={({ name }) => start.ask(name)} />
+    {/snippet}
+    <StateFilter {states} />
+    <form class="buttons" role="search" aria-label="Filter runs" onsubmit={(e) => e.preventDefault()}>
+      <select aria-label="Kind" value={filter.kind ?? ''} onchange={(e) => set({ kind: e.currentTarget.value })}>
         <option value="">All kinds</option>
         {#each KINDS as k (k)}<option value={k}>{k}</option>{/each}
       </select>
+      {#if anyAge}<span class="soft small">All time</span>{/if}
       {#if !filter.workflow}<label>
           <input
             type="checkbox"
             checked={parts}
             onchange={(e) => set({ parts: e.currentTarget.checked ? 'all' : '' })}
-          />Include runs inside other runs
+          />Include child runs
         </label>{/if}
-      <span class="soft small">Created: {anyAge ? 'at any time' : times.label}</span>
     </form>
     {#if runs.fault}<p class="fault" role="alert">{runs.fault}</p>{/if}
     {#if runs.items.length}
@@ -102,12 +107,14 @@
               <td class="name">
                 <a class="quiet" href={route.href('runs', r.id)}>{name(r)}</a>{#if origin(r)}<span class="tag">
                     {origin(r)}
-                  </span>{/if}{#if r.cleared}<span class="tag">retried or marked</span>{/if}
+                  </span>{/if}{#if r.cleared}<span class="tag">retried</span>{/if}
               </td>
-              <td data-label="State"><State state={r.paused && !runEnded(r.state) ? 'paused' : r.state} /></td>
+              <td data-label="State"><State state={runState(r)} /></td>
               <td class="soft" data-label="Date">{r.logical_date ? times.runDate(r) : ''}</td>
               <td class="n soft" data-label="Duration">{r.state === 'queued' ? '' : span(took(r, times.now))}</td>
-              <td class="reason" data-label="Reason"><span class="cut" title={reason(r)}>{reason(r)}</span></td>
+              <td class="reason" class:rejected={!r.error} data-label="Reason">
+                <span class="cut" title={reason(r)}>{reason(r)}</span>
+              </td>
               <td class="soft" data-label="Created"><Time at={r.created_at} /></td>
             </tr>
           {/each}
@@ -117,12 +124,12 @@
     {:else if runs.loading && !runs.fault}
       <Skeleton rows={10} />
     {:else if runs.more || runs.rest}
-      <p class="soft">None of the newest runs matches. Older ones were not searched.</p>
+      <p class="soft">No recent runs match. Older ones were not searched.</p>
       {#if runs.more}<More list={runs} />{/if}
     {:else if !runs.fault}
       <Empty
         icon={Flow}
-        title={any ? 'No runs match' : 'No runs in this time'}
+        title={any ? 'No runs match' : 'No runs in this time range'}
         text={any
           ? 'No run in this time range matches the filters.'
           : 'Start a workflow, submit a canvas, or choose a longer time range.'}
@@ -136,25 +143,10 @@
       </Empty>
     {/if}
   </Page>
+  <StartRun bind:this={start} />
 {/if}
 
 <style>
-  form {
-    display: flex;
-    flex-wrap: wrap;
-    gap: var(--gap-2);
-  }
-  form a {
-    color: var(--soft);
-  }
-  form a[aria-current] {
-    color: var(--ink);
-    background: var(--selected);
-    border-color: var(--accent);
-  }
-  select.small {
-    min-height: 26px;
-  }
   label {
     display: flex;
     align-items: center;
@@ -182,5 +174,8 @@
       width: auto;
       max-width: none;
     }
+  }
+  .reason.rejected {
+    color: var(--retry);
   }
 </style>

@@ -5,14 +5,13 @@
   import { axisOf } from './axis.js';
   import { tookText } from './timeline.js';
 
-  // When each node of a run waited (pale) and ran (solid). A line connects the
+  // When each node of a run waited (pale) and ran (solid), and its earlier attempts (striped).
+  // A line connects the
   // critical path. timeline comes from timelineOf, rows are those to show.
-  let { timeline, rows, bundles, node, href } = $props();
+  let { timeline, rows, bundles, earlier, node, href } = $props();
 
   // Rows out of sight are not created, because a run can have thousands.
   const AROUND = 8;
-  // Number of lines in the bar of a map.
-  const LINES = 6;
 
   let box = $state();
   let height = $state(600);
@@ -27,15 +26,12 @@
       .filter((r) => !r.idle && (r.ready ?? r.from) !== undefined)
       .map((r) => [r.ready ?? r.from, r.to ?? timeline.end]),
   );
-  // Items that a retry has kept are older than their step.
-  const items = $derived(
-    [...(bundles?.values() ?? [])].flatMap((b) => b.items.map((m) => [m.from, m.to ?? timeline.end])),
-  );
+  const attempts = $derived(timeline.rows.flatMap((r) => earlier.get(r.task_id) ?? []).map((a) => [a.from, a.to]));
   const axis = $derived(
     axisOf(
       timeline.start,
       timeline.end,
-      [...busy, ...items],
+      [...busy, ...attempts],
       Math.max(4, Math.floor((width - (narrow ? 0 : 340)) / 90)),
     ),
   );
@@ -59,19 +55,6 @@
   const percent = (x) => `${(x * 100).toFixed(3)}%`;
   const wide = (from, to) => percent(Math.max(0, axis.at(to) - axis.at(from)));
   const unseen = (r) => [label(r.shown), r.critical && 'on the critical path'].filter(Boolean).join(', ');
-
-  const byStart = (a, b) => a.from - b.from;
-
-  // A map with many items shows failed ones, and others evenly from the first to the last.
-  function lines(items) {
-    const failed = items.filter((x) => x.state === 'failure').slice(0, LINES);
-    const others = items.filter((x) => x.state !== 'failure').sort(byStart);
-    const n = Math.min(LINES - failed.length, others.length);
-    return [
-      ...failed,
-      ...Array.from({ length: n }, (_, i) => others[Math.round((i * (others.length - 1)) / Math.max(1, n - 1))]),
-    ].sort(byStart);
-  }
 </script>
 
 <div class="timeline" class:narrow bind:clientWidth={width}>
@@ -115,6 +98,7 @@
         {@const bundle = bundles?.get(r.node)}
         <a
           class="row t-{r.idle && ['deferred', 'success'].includes(r.shown) ? 'asks' : tone(r.shown)}"
+          class:failed={r.state === 'failure'}
           href={href(r)}
           aria-current={r.node === node ? 'true' : undefined}
           style:height="{ROW}px"
@@ -129,8 +113,10 @@
               {r.node}
             </b>
             <span class="unseen">{unseen(r)}</span>
-            {#if bundle?.count}<span class="tag">×{count(bundle.count)}</span>{/if}
-            {#if r.attempt > 1}<span class="tag" title="The duration is that of this attempt">
+            {#if bundle?.failed}
+              <span class="tag failed-items">{count(bundle.failed)} of {count(bundle.count)} failed</span>
+            {:else if bundle?.count}<span class="tag">×{count(bundle.count)}</span>{/if}
+            {#if r.attempt > 1}<span class="tag" title="The duration covers only this attempt">
                 attempt {r.attempt}
               </span>{/if}
             {#if r.shown !== r.state && !r.approval}<span class="tag t-{tone(r.shown)}" aria-hidden="true">
@@ -142,24 +128,22 @@
               <i class="wait" style:left={percent(axis.at(r.ready))} style:width={wide(r.ready, r.from ?? timeline.end)}
               ></i>
             {/if}
+            {#each earlier.get(r.task_id) ?? [] as a, n (n)}
+              <i
+                class="earlier t-{tone(a.state)}"
+                title="Earlier attempt: {label(a.state)} after {span(a.to - a.from)}"
+                style:left={percent(axis.at(a.from))}
+                style:width={wide(a.from, a.to)}
+              ></i>
+            {/each}
             {#if r.to}
-              {#if bundle?.items.length > 1}
-                <span class="bundle">
-                  {#each lines(bundle.items) as m, n (n)}<i
-                      class="t-{tone(m.state)}"
-                      style:margin-left={percent(axis.at(m.from))}
-                      style:width={wide(m.from, m.to ?? timeline.end)}
-                    ></i>{/each}
-                </span>
-              {:else}
-                <i
-                  class="run"
-                  class:idle={r.idle}
-                  class:critical={r.critical}
-                  style:left={percent(axis.at(r.from))}
-                  style:width={wide(r.from, r.to)}
-                ></i>
-              {/if}
+              <i
+                class="run"
+                class:idle={r.idle}
+                class:critical={r.critical}
+                style:left={percent(axis.at(r.from))}
+                style:width={wide(r.from, r.to)}
+              ></i>
             {/if}
           </span>
           <span class="took">{tookText(r) || label(r.shown)}</span>
@@ -242,8 +226,12 @@
     text-decoration: none;
     background: color-mix(in srgb, var(--hover) 70%, transparent);
   }
+  .row.failed {
+    background: color-mix(in srgb, var(--failure-soft) 70%, transparent);
+  }
+  /* An outline, because a tint would look like a state. */
   .row[aria-current] {
-    background: color-mix(in srgb, var(--selected) 85%, transparent);
+    box-shadow: inset 0 0 0 1px var(--soft);
   }
   .row:focus-visible {
     outline-offset: -2px;
@@ -297,18 +285,17 @@
     background: var(--tone-soft);
     box-shadow: inset 0 0 0 1px var(--tone-fill);
   }
-  .bundle {
-    position: absolute;
-    inset: 0;
-    display: flex;
-    flex-direction: column;
-    gap: 1px;
+  .bars > .earlier,
+  .failed .bars > .run {
+    min-width: 8px;
   }
-  .bundle i {
-    flex: 1;
-    min-width: 2px;
-    border-radius: 2px;
-    background: var(--tone-fill);
+  .earlier {
+    background: repeating-linear-gradient(-45deg, var(--tone-fill) 0 2px, var(--tone-soft) 2px 5px);
+    box-shadow: inset 0 0 0 1px var(--tone-fill);
+  }
+  .failed-items {
+    color: var(--failure);
+    background: var(--failure-soft);
   }
   .took {
     padding-right: var(--gap-2);

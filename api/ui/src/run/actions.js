@@ -26,7 +26,7 @@ export function retryFailed(run, done) {
   const clear = (dry_run) => client.post(`${path(run)}/clear`, { failed_only: true, dry_run });
   ask({
     title: 'Retry the failed steps?',
-    text: 'These steps run again in this run, with the current version of the code. The results of all other steps stay.',
+    text: 'These steps run again in this run, with the current version of the code. All other steps keep their results.',
     preview: async () => named((await clear(true)).nodes),
     command: `windrow run retry ${brief(run.id)}`,
     action: 'Retry',
@@ -40,7 +40,7 @@ export function retryFailed(run, done) {
 export function cancelRun(run, done) {
   ask({
     title: 'Cancel this run?',
-    text: 'Waiting tasks never start, and running ones are stopped. You can run its steps again later.',
+    text: "Running tasks are stopped, and waiting tasks won't start. You can retry the steps later.",
     command: `windrow run cancel ${brief(run.id)}`,
     action: 'Cancel the run',
     danger: true,
@@ -85,7 +85,7 @@ export function markNode(run, node, state, done) {
 export function deleteRun(run, done) {
   ask({
     title: 'Delete this run?',
-    text: 'This also deletes its tasks with their logs and results. You cannot undo this.',
+    text: "This also deletes its tasks with their logs and results. This can't be undone.",
     command: `windrow run delete ${brief(run.id)}`,
     action: 'Delete',
     danger: true,

@@ -8,7 +8,7 @@ const ABREAST = 4; // requests
 const PAGE = 1000;
 const PARENTS = ['windrow.map', 'windrow.loop', 'windrow.workflow'];
 
-export const SCOPE = 'Tasks that a task calls in its code can be missing.';
+export const SCOPE = 'Tasks that were called from inside another task may be missing.';
 
 /** RunLogs reads the log of a finished task only once. most limits the memory of the browser. */
 export class RunLogs {
@@ -133,7 +133,7 @@ export class RunLogs {
       const gap =
         task.attempt > KEPT
           ? `only the last ${KEPT} attempts are kept.`
-          : shortened(written) && 'the log is over the size limit, so a part can be missing.';
+          : shortened(written) && 'the log is over the size limit, so part of it may be missing.';
       const log = { state: shownState(task), retried: retried(task), call: task.arguments, text, gap };
       if (ended(task.state)) this.#known.set(id, log);
       return log;

@@ -3,12 +3,15 @@ import { client } from '../base/client.svelte.js';
 import { paced } from '../base/paced.js';
 import { ended } from '../base/states.js';
 import { Stream } from '../base/stream.svelte.js';
+import { earlierAttempts } from './timeline.js';
 
 const PAGE = 1000;
 // Number of tasks that are shown of a canvas run. It can have 250,000.
 const MOST = 5000;
 // Number of maps whose items are read, and how many of them at a time.
 const MAPS = 24;
+// Number of steps whose earlier attempts are read.
+const RETRIED = 50;
 const ABREAST = 3;
 const EVERY = 2000; // milliseconds
 
@@ -17,13 +20,16 @@ export class RunView {
   run = $state.raw();
   /** tasks lists the run's tasks with their names as node. */
   tasks = $state.raw([]);
-  /** bundles holds the items of maps by the name of their step: {count, items: [{state, from, to}]}. */
+  /** bundles holds the items of maps by the name of their step: {count, failed}. */
   bundles = new SvelteMap();
+  /** earlier holds the earlier attempts of steps by the id of their current task, as lists of {state, from, to}. */
+  earlier = new SvelteMap();
   fault = $state('');
   /** missing is true if the run does not exist. */
   missing = $state(false);
   #asked = 0; // number of requests
   #shown = 0; // the request whose response is shown
+  #attemptsRead = new Map(); // for each task, the attempt and state at which earlier was read
   #id;
   #abort = new AbortController();
 
@@ -63,7 +69,7 @@ export class RunView {
       this.#shown = asked;
       for (const t of list) if (this.bundles.get(t.node)?.of !== t.task_id) this.bundles.delete(t.node); // the step was retried
       [this.run, this.tasks, this.fault] = [{ ...run, partial }, list, ''];
-      await this.#maps(signal);
+      await Promise.all([this.#maps(signal), this.#attempts(signal)]);
     } catch (f) {
       if (!signal.aborted) [this.fault, this.missing] = [f.message, f.status === 404];
     }
@@ -85,35 +91,48 @@ export class RunView {
   async #maps(signal) {
     const known = (t) => this.bundles.get(t.node)?.of === t.task_id && this.bundles.get(t.node).ended;
     const wanted = this.tasks.filter((t) => t.task === 'windrow.map' && t.runs?.length && !known(t)).slice(0, MAPS);
-    const next = async () => {
-      for (let t = wanted.shift(); t && !signal.aborted; t = wanted.shift()) {
-        try {
-          this.bundles.set(
-            t.node,
-            bundle(
-              await client.get(`runs/${encodeURIComponent(this.#id)}/tasks/${encodeURIComponent(t.node)}`, {}, signal),
-            ),
-          );
-        } catch {
-          // The map itself is still shown.
-        }
-      }
-    };
-    await Promise.all(Array.from({ length: ABREAST }, next));
+    await readEach(wanted, signal, async (t) => this.bundles.set(t.node, bundle(await this.#step(t, signal))));
+  }
+
+  // A task has its automatic retries, and a step has the tasks that a manual retry has replaced.
+  async #attempts(signal) {
+    const replaced = this.run.workflow && this.run.cleared;
+    const retried = (t) => t.attempt > 1 || t.state === 'retry';
+    const progress = (t) => `${t.attempt} ${t.state}`;
+    // A step that was retried manually has a higher id than the others.
+    const wanted = this.tasks
+      .filter((t) => !t.callback && (replaced || retried(t)))
+      .sort((a, b) => b.task_id.localeCompare(a.task_id))
+      .slice(0, RETRIED)
+      .filter((t) => this.#attemptsRead.get(t.task_id) !== progress(t));
+    await readEach(wanted, signal, async (t) => {
+      const step = replaced ? await this.#step(t, signal) : {};
+      const task = retried(t) ? await client.get(`tasks/${encodeURIComponent(t.task_id)}`, {}, signal) : t;
+      this.earlier.set(t.task_id, earlierAttempts(task, step.earlier));
+      this.#attemptsRead.set(t.task_id, progress(t));
+    });
+  }
+
+  #step(t, signal) {
+    return client.get(`runs/${encodeURIComponent(this.#id)}/tasks/${encodeURIComponent(t.node)}`, {}, signal);
   }
 }
 
-// A map of workflows has runs instead of items. Their number is another one before its end, and after a retry.
+// Calls read for each task, a few at a time. If it fails, the step is shown without these details.
+async function readEach(tasks, signal, read) {
+  const waiting = [...tasks];
+  const work = async () => {
+    while (waiting.length && !signal.aborted) await read(waiting.shift()).catch(() => {});
+  };
+  await Promise.all(Array.from({ length: ABREAST }, work));
+}
+
+// A map of workflows has runs instead of items. Their number is only final at its end, and before a retry.
 function bundle({ task_id: of, state, items, runs, earlier }) {
-  const started = (items?.first ?? []).map((x) => x.task).filter((t) => t.started_at);
   return {
     of,
     count: items?.total ?? (ended(state) && !earlier ? runs?.length : undefined),
+    failed: items?.failed,
     ended: ended(state),
-    items: started.map((t) => ({
-      state: t.state,
-      from: Date.parse(t.started_at),
-      to: t.finished_at && Date.parse(t.finished_at),
-    })),
   };
 }

@@ -13,16 +13,7 @@ const list = (names) =>
 export function sentence(run, rows, now) {
   const { text, reason } = outcome(run, rows, span(took(run, now)));
   const rejected = rows.filter((r) => r.shown === 'rejected').map((r) => r.node);
-  return {
-    text: rejected.length ? `${text}, rejected in ${list(rejected)}` : text,
-    reason: [
-      reason,
-      run.cleared &&
-        'Steps were retried or marked, and the time counts from the creation of the run. The time of a retried step covers only what ran again.',
-    ]
-      .filter(Boolean)
-      .join(' '),
-  };
+  return { text: rejected.length ? `${text}, rejected in ${list(rejected)}` : text, reason };
 }
 
 function outcome(run, rows, time) {
@@ -36,16 +27,7 @@ function outcome(run, rows, time) {
   if (run.state === 'success') {
     const failed = rows.filter((r) => r.state === 'failure').map((r) => r.node);
     const verb = rows.some((r) => r.shown === 'rejected') ? 'Finished' : 'Succeeded';
-    // Only the times of last attempts are known, so a step with several can have been slower.
-    const known = !run.cleared && !run.partial && !rows.some((r) => r.attempt > 1);
-    const slow = known && rows.filter((r) => r.to).sort((a, b) => b.to - b.from - (a.to - a.from))[0];
-    return {
-      text: `${verb} in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}`,
-      reason:
-        rows.length > 2 &&
-        slow &&
-        `The slowest step was ${slow.node}${slow.idle ? ', which waited' : ' with'} ${span(slow.to - slow.from)}.`,
-    };
+    return { text: `${verb} in ${time}${failed.length ? `, although ${list(failed)} failed` : ''}` };
   }
   if (run.state === 'cancelled') return { text: `Cancelled after ${time}` };
   if (run.paused) return { text: 'Paused', reason: activity(run, rows) };
@@ -53,15 +35,15 @@ function outcome(run, rows, time) {
   const paused = rows.some((r) => r.waits_for === 'paused workflow');
   return {
     text: 'Queued',
-    reason: `It starts when ${paused ? `the ${run.backfill ? 'backfill or ' : ''}workflow is resumed` : 'other runs of the workflow have finished'}.`,
+    reason: `It will start when ${paused ? `the ${run.backfill ? 'backfill or ' : ''}workflow is resumed` : 'other runs of the workflow have finished'}.`,
   };
 }
 
 function activity(run, rows) {
   const asked = rows.filter((r) => r.approval).map((r) => r.node);
-  if (asked.length) return `Waits for approval in ${list(asked)}.`;
+  if (asked.length) return `Waiting for approval in ${list(asked)}.`;
   const busy = rows.filter((r) => r.state === 'started' || r.state === 'received').map((r) => r.node);
-  if (busy.length) return `Now in ${list(busy)}.`;
+  if (busy.length) return `Running ${list(busy)}.`;
   const waits = rows.find((r) => r.waits_for && !['upstream', 'decision'].includes(r.waits_for));
   return waits ? `${waits.node}: ${waitText(waits)}.` : `${many(run.unfinished_nodes, 'step')} left.`;
 }

@@ -60,3 +60,18 @@ function critical(run, rows) {
   }
   return path.size > 1 ? path : new Set();
 }
+
+/**
+ * earlierAttempts returns {state, from, to} for everything that ran before a step's current
+ * attempt: the tasks that a manual retry has replaced, and the failed attempts of all of them.
+ */
+export function earlierAttempts(task, replaced = []) {
+  const failedAttempts = (t) =>
+    (t.attempts ?? [])
+      .filter((a) => a.error && a.started_at && (a.number < t.attempt || t.state === 'retry'))
+      .map((a) => ({ state: 'failure', from: ms(a.started_at), to: ms(a.started_at) + (a.usage?.wall_ms ?? 0) }));
+  const lastAttempts = replaced
+    .filter((t) => t.started_at && t.finished_at && t.state !== 'upstream_failed' && t.state !== 'skipped')
+    .map((t) => ({ state: t.state, from: ms(t.started_at), to: ms(t.finished_at) }));
+  return [...lastAttempts, ...[...replaced, task].flatMap(failedAttempts)].sort((a, b) => a.from - b.from);
+}

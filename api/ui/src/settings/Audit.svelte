@@ -64,7 +64,7 @@
   }
 
   const who = (e) =>
-    [e.token || e.user || 'without a token', e.token && e.user !== e.token && e.user].filter(Boolean).join(' as ');
+    [e.token || e.user || 'anonymous', e.token && e.user !== e.token && e.user].filter(Boolean).join(' as ');
 </script>
 
 <form role="search" aria-label="Search the audit log" onsubmit={(e) => e.preventDefault()}>
@@ -98,7 +98,7 @@
           <td class="soft" data-label="From">{e.from}</td>
           <td class="soft" data-label="Namespace">{e.namespace || 'all'}</td>
           <td class="soft" class:fault={e.status >= 400} data-label="Result" title={String(e.status)}>
-            {e.status >= 400 ? `Refused: ${(e.code || String(e.status)).replaceAll('_', ' ')}` : 'Done'}
+            {e.status >= 400 ? `Rejected: ${(e.code || String(e.status)).replaceAll('_', ' ')}` : 'Done'}
           </td>
           <td class="soft" data-label="When"><Time at={e.at} /></td>
         </tr>
@@ -111,10 +111,10 @@
 {:else if !log.fault}
   <Empty
     icon={Scroll}
-    title={q ? 'No entries match' : 'No entries in this time'}
+    title={q ? 'No entries match' : 'No entries in this time range'}
     text={q
       ? 'No entry in this time range contains this text.'
-      : 'With --auth token, the cluster records every change and every refused request.'}
+      : 'With --auth token, the cluster records every change and every rejected request.'}
   />
 {/if}
 

@@ -27,7 +27,7 @@
 
   const types = { ...Object.fromEntries(Object.entries(TYPES).map(([type, t]) => [type, t.title])), uri: 'From a URL' };
   const command = (name, v, type) =>
-    `windrow connection put ${name}${v.uri ? ` ${quoted(v.uri)}` : ` --type ${type}`}${v.host ? ` --host ${quoted(v.host)}` : ''}${v.login ? ` --login ${quoted(v.login)}` : ''}${v.password ? ' --ask-password' : ''}`;
+    `windrow connection set ${name}${v.uri ? ` ${quoted(v.uri)}` : ` --type ${type}`}${v.host ? ` --host ${quoted(v.host)}` : ''}${v.login ? ` --login ${quoted(v.login)}` : ''}${v.password ? ' --ask-password' : ''}`;
   // The stored secrets are never sent back, so that a change cannot be undone.
   const edit = (c) =>
     dialog.ask({
@@ -35,7 +35,7 @@
       label: 'Name',
       name: c?.name,
       pattern: NAME,
-      types,
+      types: c ? undefined : types,
       type: c?.type,
       schema: (type) => schemaOf(type, Boolean(c)),
       initial: c && valuesOf(c),
@@ -58,13 +58,13 @@
           kind: 'connection',
           name: c.name,
           version: c.version,
-          text: 'Tasks that use this connection fail from then on.',
+          text: 'Tasks that use this connection will fail.',
           done: list.refresh,
         }),
     },
   ];
   const outcome = (r) =>
-    r.ok ? `Works: ${r.server_version || 'connected'} ${r.tls ? 'with' : 'without'} TLS, ${span(r.took_ms)}` : r.error;
+    r.ok ? `Connected: ${r.server_version || 'server'} ${r.tls ? 'with' : 'without'} TLS, ${span(r.took_ms)}` : r.error;
 </script>
 
 <Listed
@@ -86,7 +86,7 @@
             stored only
           </span>{/if}
       </td>
-      <td class="mono" data-label="Address">{address(c)}</td>
+      <td class="mono address" data-label="Address">{address(c)}</td>
       <td class="soft" data-label="Login">{c.login || '–'}</td>
       <td class="soft" data-label="Modules">{c.modules?.join(', ') || 'all'}</td>
       <td class="test">
@@ -102,7 +102,7 @@
           {results[c.name] === null ? 'Testing …' : 'Test'}
         </button>
       </td>
-      <td class="menu-cell"><Menu label="Actions of {c.name}" items={menu(c)} /></td>
+      <td class="menu-cell"><Menu label="Actions for {c.name}" items={menu(c)} /></td>
     </tr>
   {/snippet}
 </Listed>
@@ -124,5 +124,8 @@
   }
   .good {
     color: var(--success);
+  }
+  .address {
+    grid-column: 1 / -1;
   }
 </style>

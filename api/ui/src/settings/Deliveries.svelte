@@ -18,12 +18,12 @@
 
   const STATES = {
     delivered: ['success', 'Delivered'],
-    failed: ['retry', 'Failed, will be sent again'],
+    failed: ['retry', 'Failed, will retry'],
     given_up: ['failure', 'Given up'],
   };
 </script>
 
-<Section title="Last deliveries of {name}">
+<Section title="Recent deliveries of {name}">
   {#if live.data?.items.length}
     <table class="cards">
       <thead>
@@ -49,7 +49,7 @@
       </tbody>
     </table>
   {:else if live.data}
-    <p class="soft none">Nothing was sent yet. Press Test to send an event.</p>
+    <p class="soft none">No deliveries yet. Click Test to send an event.</p>
   {:else if live.fault}
     <p class="fault" role="alert">{live.fault}</p>
   {:else}

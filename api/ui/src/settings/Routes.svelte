@@ -21,13 +21,13 @@
   const FIELDS = {
     queue: { title: 'Queue', type: 'string' },
     priority: { title: 'Priority', type: 'integer', minimum: 0, maximum: 9, description: '9 runs first' },
-    timeout: { title: 'Time limit', type: 'string', description: 'of one attempt, such as 5m' },
-    memory: { title: 'Memory', type: 'string', description: 'such as 256MiB' },
+    timeout: { title: 'Timeout', type: 'string', description: 'Per attempt, such as 5m' },
+    memory: { title: 'Memory', type: 'string', description: 'For example, 256MiB' },
     rate_limit: {
       title: 'Rate limit',
       type: 'string',
-      pattern: '^[0-9]+/[smh]$',
-      description: 'in the whole cluster, such as 100/m',
+
+      description: 'Across the cluster, such as 100/m',
     },
     pool: { title: 'Pool', type: 'string' },
   };
@@ -41,7 +41,7 @@
   });
   const flags = (r) =>
     Object.keys(FIELDS)
-      .filter((k) => r[k] !== undefined)
+      .filter((k) => r[k] !== undefined && r[k] !== '')
       .map((k) => `--${k.replace('_', '-')} ${quoted(r[k])}`)
       .join(' ');
 
@@ -59,16 +59,17 @@
     const rest = Object.fromEntries(Object.entries(options).filter(([k]) => !(k in FIELDS)));
     dialog.ask({
       title: r ? `Route ${match}` : 'New route',
-      text: 'The first route that matches a task sets options that neither the call nor the module sets.',
+      text: 'The first matching route provides defaults. Options on the call or in the module take precedence.',
       schema,
       initial: r && {
         match,
-        ...Object.fromEntries(Object.entries(known).map(([k, v]) => [k, v])),
+        ...known,
         ...(Object.keys(rest).length && { rest }),
       },
       command: (_, v) => `windrow queue route set ${quoted(v.match ?? 'PATTERN')} ${flags(v)}`,
       run: (_, { rest: other, ...v }) => {
-        const next = { ...v, ...other };
+        const filled = Object.entries(v).filter(([, value]) => value !== '');
+        const next = { ...Object.fromEntries(filled), ...other };
         return save(
           before,
           r ? before.routes.map((x) => (x.match === match ? next : x)) : [...before.routes, next],
@@ -111,7 +112,7 @@
   add="New route"
   onadd={() => edit()}
   icon={Split}
-  about="A route gives options to tasks by their names, such as a queue for all tasks of a module."
+  about="A route sets options for tasks whose names match a pattern. For example, it can send a module's tasks to one queue."
   heads={['Tasks', 'Options']}
 >
   {#snippet row(r)}
@@ -122,7 +123,7 @@
             {k.replaceAll('_', ' ')}: {typeof v === 'object' ? JSON.stringify(v) : v}
           </span>{/each}
       </td>
-      <td class="menu-cell"><Menu label="Actions of {r.match}" items={menu(r)} /></td>
+      <td class="menu-cell"><Menu label="Actions for {r.match}" items={menu(r)} /></td>
     </tr>
   {/snippet}
 </Listed>

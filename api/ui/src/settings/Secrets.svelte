@@ -2,6 +2,7 @@
   import Key from '@lucide/svelte/icons/key-round';
   import Pencil from '@lucide/svelte/icons/pencil';
   import Trash from '@lucide/svelte/icons/trash-2';
+  import { namesOf } from '../base/format.js';
   import Menu from '../base/Menu.svelte';
   import Time from '../base/Time.svelte';
   import Listed from './Listed.svelte';
@@ -19,22 +20,19 @@
         title: 'Secret',
         type: 'string',
         format: 'password',
-        description: 'It is stored encrypted, and this page never shows it again.',
+        description: "The value is stored encrypted. You won't be able to view it again.",
       },
       modules: {
         title: 'Modules',
         type: 'string',
-        description: 'whose code may read it, separated by commas; * for all, none if empty',
+        description: 'Modules that may read the secret, separated by commas. Use * for all.',
       },
       description: { title: 'Description', type: 'string' },
     },
   });
   const bodyOf = (values) => ({
     ...values,
-    modules: (values.modules ?? '')
-      .split(',')
-      .map((m) => m.trim())
-      .filter(Boolean),
+    modules: namesOf(values.modules),
   });
   // The former value is not known, so that a change cannot be undone.
   const edit = (s) =>
@@ -45,7 +43,7 @@
       pattern: NAME,
       schema,
       initial: s && { description: s.description, modules: s.modules?.join(', ') },
-      command: (name) => `windrow secret put ${name} --file FILE`,
+      command: (name) => `windrow secret set ${name} --file FILE`,
       run: (name, values) => put({ path: 'secrets', name, body: bodyOf(values), old: s, done: list.refresh }),
     });
   const menu = (s) => [
@@ -60,7 +58,7 @@
           kind: 'secret',
           name: s.name,
           version: s.version,
-          text: 'Connections and tasks that use this secret fail from then on.',
+          text: 'Connections and tasks that use this secret will fail.',
           done: list.refresh,
         }),
     },
@@ -73,7 +71,7 @@
   add="New secret"
   onadd={() => edit()}
   icon={Key}
-  about="Connections can contain secrets as {'${secrets.NAME}'}. Tasks can read those that list their module."
+  about="Connections can refer to a secret as {'${secrets.NAME}'}. A task can read a secret if its module is allowed to."
   heads={['Name', 'Description', 'Modules', 'Updated']}
 >
   {#snippet row(s)}
@@ -82,7 +80,7 @@
       <td class="soft" data-label="Description">{s.description || '–'}</td>
       <td class="soft" data-label="Modules">{s.modules?.join(', ') || '–'}</td>
       <td class="soft" data-label="Updated"><Time at={s.updated_at} /></td>
-      <td class="menu-cell"><Menu label="Actions of {s.name}" items={menu(s)} /></td>
+      <td class="menu-cell"><Menu label="Actions for {s.name}" items={menu(s)} /></td>
     </tr>
   {/snippet}
 </Listed>

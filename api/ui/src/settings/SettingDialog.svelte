@@ -76,7 +76,6 @@
           {question.label}<input
             bind:value={name}
             required
-            maxlength="128"
             pattern={question.pattern}
             spellcheck="false"
             autocapitalize="off"
@@ -84,7 +83,7 @@
           />
         </label>
       {/if}
-      {#if question.types && !question.name}
+      {#if question.types}
         <label class="captioned">
           Type<select bind:value={type}>
             {#each Object.entries(question.types) as [value, title] (value)}<option {value}>{title}</option>{/each}

@@ -2,13 +2,14 @@
   import { client } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
+  import { namesOf } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import { newToken, ROLES } from './token.js';
 
   // Creates an access token. ondone receives its text.
   let { ondone } = $props();
 
-  const EXPIRES = { '30d': '30 days', '90d': '90 days', '365d': 'A year', '': 'Never' };
+  const EXPIRES = { '30d': '30 days', '90d': '90 days', '365d': '1 year', '': 'Never' };
 
   let open = $state(false);
   let admin = $state(false);
@@ -30,14 +31,7 @@
   }
 
   const roles = $derived(Object.entries(ROLES).filter(([, r]) => admin || !r.whole));
-  const namespaces = $derived(
-    ROLES[role].whole
-      ? undefined
-      : names
-          .split(',')
-          .map((n) => n.trim())
-          .filter(Boolean),
-  );
+  const namespaces = $derived(ROLES[role].whole ? undefined : namesOf(names));
   const command = $derived(
     [
       'windrow auth token create',
@@ -72,7 +66,6 @@
       Name<input
         bind:value={name}
         required
-        maxlength="128"
         pattern="[A-Za-z0-9_.:@+\-]+"
         placeholder="ci or ann-laptop"
         spellcheck="false"
@@ -94,7 +87,7 @@
           Namespaces<input bind:value={names} required spellcheck="false" autocapitalize="off" autocomplete="off" />
         </label>
         <p class="soft small">
-          Separated by commas, or * for all.{#if known.length > 1}{' '}There are {known.join(', ')}.{/if}
+          Separated by commas, or * for all.{#if known.length > 1}{' '}Available: {known.join(', ')}.{/if}
         </p>
       </div>
     {/if}

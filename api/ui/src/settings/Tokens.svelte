@@ -34,7 +34,7 @@
   const revoke = (t) =>
     ask({
       title: `Revoke the token ${t.name}?`,
-      text: 'All nodes refuse it within a second. You cannot undo this.',
+      text: "It stops working on all nodes within a second. This can't be undone.",
       command: `windrow auth token revoke ${t.name}`,
       action: 'Revoke',
       danger: true,
@@ -48,7 +48,7 @@
   const replace = () =>
     ask({
       title: "Replace the administrator's token?",
-      text: 'All nodes refuse the old token from then on. Programs that use it need the new one. You cannot undo this.',
+      text: "The old token stops working immediately, so every client that uses it will need the new one. This can't be undone.",
       command: 'windrow auth token rotate --token-file admin.token',
       action: 'Replace the token',
       danger: true,
@@ -81,7 +81,7 @@
   add="New token"
   onadd={() => create.ask(admin)}
   icon={Key}
-  about="A token gives a person or a program access to some namespaces."
+  about="A token gives a person or an application access to one or more namespaces."
   heads={['Name', 'Role', 'Namespaces', 'Last used', 'Expires', 'Created']}
 >
   {#snippet row(t)}
@@ -102,7 +102,7 @@
       <td class="soft" data-label="Created">
         <Time at={t.created_at} />{#if t.created_by}{' '}by {t.created_by}{/if}
       </td>
-      <td class="menu-cell"><Menu label="Actions of {t.name}" items={menu(t)} /></td>
+      <td class="menu-cell"><Menu label="Actions for {t.name}" items={menu(t)} /></td>
     </tr>
   {/snippet}
 </Listed>
@@ -110,7 +110,7 @@
 <Dialog
   open={Boolean(fresh)}
   title="Copy the token"
-  text="The cluster stores only its hash, so it is not shown again."
+  text="The cluster stores only its hash, so you won't be able to see it again."
   onclose={() => (fresh = '')}
 >
   <p class="fresh"><code>{fresh}</code><Copy text={fresh} label="Copy the token" /></p>

@@ -1,5 +1,4 @@
 <script>
-  import { exactly } from '../base/exact.js';
   import Braces from '@lucide/svelte/icons/braces';
   import Pencil from '@lucide/svelte/icons/pencil';
   import Trash from '@lucide/svelte/icons/trash-2';
@@ -13,28 +12,16 @@
   $effect(() => list.start());
   let dialog = $state();
 
-  const schema = () => ({
+  const TYPES = { string: 'String', json: 'JSON' };
+  const schema = (type) => ({
     required: ['value'],
     properties: {
-      value: {
-        title: 'Value',
-        type: 'string',
-        format: 'textarea',
-        description: 'JSON. Any other text is stored as a string.',
-      },
+      value: type === 'string' ? { title: 'Value', type: 'string', format: 'textarea' } : { title: 'Value' },
       description: { title: 'Description', type: 'string' },
     },
   });
-  function parsed(text) {
-    try {
-      return exactly(text);
-    } catch (fault) {
-      if (fault instanceof RangeError) throw fault;
-      return text;
-    }
-  }
-  // A string such as "123" needs its quotes to stay one.
-  const text = (v) => (typeof v === 'string' && v && parsed(v) === v ? v : JSON.stringify(v));
+
+  const text = (value) => JSON.stringify(value);
   const before = (v) => v && { value: v.value, description: v.description };
 
   const edit = (v) =>
@@ -43,18 +30,14 @@
       label: 'Key',
       name: v?.key,
       pattern: NAME,
+      types: TYPES,
+      type: !v || typeof v.value === 'string' ? 'string' : 'json',
       schema,
-      initial: v && { value: text(v.value), description: v.description },
-      command: (name, values) => `windrow variable put ${name} ${quoted(values.value ?? 'VALUE')}`,
+      initial: before(v),
+      command: (name, { value }) =>
+        `windrow variable set ${name} ${value === undefined ? 'VALUE' : quoted(text(value))}`,
       run: (name, values) =>
-        put({
-          path: 'variables',
-          name,
-          body: { ...values, value: parsed(values.value) },
-          old: v,
-          before: before(v),
-          done: list.refresh,
-        }),
+        put({ path: 'variables', name, body: values, old: v, before: before(v), done: list.refresh }),
     });
   const menu = (v) => [
     { text: 'Edit', icon: Pencil, run: () => edit(v) },
@@ -68,7 +51,7 @@
           kind: 'variable',
           name: v.key,
           version: v.version,
-          text: 'Workflows that read this variable fail from then on.',
+          text: 'Workflows that read this variable will fail.',
           before: before(v),
           done: list.refresh,
         }),
@@ -82,7 +65,7 @@
   add="New variable"
   onadd={() => edit()}
   icon={Braces}
-  about="Workflows can read variables, for example a limit that you want to change without a new version."
+  about="Workflows can read variables, such as a limit that you want to change without deploying."
   heads={['Key', 'Value', 'Updated']}
 >
   {#snippet row(v)}
@@ -92,7 +75,7 @@
       </td>
       <td class="value" data-label="Value"><code class="cut" title={text(v.value)}>{text(v.value)}</code></td>
       <td class="soft" data-label="Updated"><Time at={v.updated_at} /></td>
-      <td class="menu-cell"><Menu label="Actions of {v.key}" items={menu(v)} /></td>
+      <td class="menu-cell"><Menu label="Actions for {v.key}" items={menu(v)} /></td>
     </tr>
   {/snippet}
 </Listed>

@@ -3,7 +3,7 @@
   import Pencil from '@lucide/svelte/icons/pencil';
   import Trash from '@lucide/svelte/icons/trash-2';
   import { client } from '../base/client.svelte.js';
-  import { about } from '../base/format.js';
+  import { about, namesOf } from '../base/format.js';
   import Menu from '../base/Menu.svelte';
   import { route } from '../base/route.svelte.js';
   import { toasts } from '../base/toasts.svelte.js';
@@ -22,19 +22,20 @@
   const schema = () => ({
     required: ['url', 'events'],
     properties: {
-      url: { title: 'URL', type: 'string', description: 'https://…, or mailto: and addresses' },
+      url: { title: 'URL', type: 'string', description: 'An https:// URL, or mailto: followed by email addresses' },
       events: {
         title: 'Events',
         type: 'string',
         default: 'task.failure, run.failed',
-        description: 'Types separated by commas. “run.” means all events of runs.',
+        description: 'Event types, separated by commas. “run.” matches all run events.',
       },
-      connection: { title: 'Connection', type: 'string', description: 'Of type SMTP, only for mail' },
+      connection: { title: 'Connection', type: 'string', description: 'An SMTP connection. Only needed for email.' },
       secret: {
         title: 'Signing secret',
         type: 'string',
         format: 'password',
-        description: '16 to 256 characters. Leave it empty to keep the stored one.',
+        description:
+          '16 to 256 characters. Leave empty to keep the current one. If you change the host, enter it again.',
       },
       active: { title: 'Active', type: 'boolean', default: true },
     },
@@ -50,10 +51,7 @@
       concurrency: old.concurrency,
     }),
     ...v,
-    events: v.events
-      .split(',')
-      .map((e) => e.trim())
-      .filter(Boolean),
+    events: namesOf(v.events),
   });
   const valuesOf = (h) => ({ url: h.url, events: h.events.join(', '), connection: h.connection, active: h.active });
 
@@ -66,7 +64,7 @@
       schema,
       initial: h && valuesOf(h),
       command: (name, v) =>
-        `windrow webhook put ${name} ${quoted(v.url ?? 'URL')} --events ${(v.events ?? '').replaceAll(' ', '')}${v.connection ? ` --connection ${v.connection}` : ''}`,
+        `windrow webhook set ${name} ${quoted(v.url ?? 'URL')} --events ${(v.events ?? '').replaceAll(' ', '')}${v.connection ? ` --connection ${v.connection}` : ''}`,
       run: (name, values) =>
         put({
           path: 'webhooks',
@@ -100,7 +98,7 @@
           kind: 'webhook',
           name: h.name,
           version: h.version,
-          text: 'Events that are not delivered yet are dropped.',
+          text: 'Undelivered events will be dropped.',
           done: list.refresh,
         }),
     },
@@ -113,7 +111,7 @@
   add="New webhook"
   onadd={() => edit()}
   icon={Bell}
-  about="A webhook notifies another system, or people by mail, when a task or a run fails."
+  about="A webhook notifies another system, or sends an email, when a task or a run fails."
   heads={['Webhook', 'Receiver', 'Events', 'Pending', 'Delivered', 'Given up', 'Test']}
 >
   {#snippet row(h)}
@@ -133,7 +131,7 @@
           </span>{/if}
       </td>
       <td><button class="small" aria-label="Test {h.name}" onclick={() => test(h)}>Test</button></td>
-      <td class="menu-cell"><Menu label="Actions of {h.name}" items={menu(h)} /></td>
+      <td class="menu-cell"><Menu label="Actions for {h.name}" items={menu(h)} /></td>
     </tr>
     {#if h.disabled}<tr>
         <td class="fault why" colspan="8">{h.name} was stopped: {h.disabled}. Save it again to restart it.</td>

@@ -1,14 +1,14 @@
 import { ABSENT, client } from '../base/client.svelte.js';
 import { ask } from '../base/confirm.svelte.js';
 import { Live } from '../base/live.svelte.js';
+import { quote } from '../base/shell.js';
 import { toasts } from '../base/toasts.svelte.js';
 
 /** NAME is the pattern for names of settings. */
 export const NAME = String.raw`[A-Za-z0-9_][A-Za-z0-9_.:\-]*`;
 
-/** quoted returns a value for a shell. */
-export const quoted = (value) =>
-  /^[\w./:@,*-]+$/.test(value) ? value : `'${String(value).replaceAll("'", String.raw`'\''`)}'`;
+/** quoted returns a value of any type as an argument for a shell. */
+export const quoted = (value) => quote(typeof value === 'string' ? value : JSON.stringify(value));
 
 /** listOf follows a list of settings. */
 export const listOf = (path) => new Live((signal) => client.all(path, signal), { every: 15_000 });
@@ -34,8 +34,8 @@ export async function put({ path, name, body, old, before = undefined, done }) {
 export const remove = ({ path, name, version = undefined, kind, text, before = undefined, done }) =>
   ask({
     title: `Delete the ${kind} ${name}?`,
-    text: before ? text : `${text} You cannot undo this.`,
-    command: `windrow ${kind} ${kind === 'webhook' ? 'remove' : 'delete'} ${name}`,
+    text: before ? text : `${text} This can't be undone.`,
+    command: `windrow ${kind} delete ${name}`,
     action: 'Delete',
     danger: true,
     run: async () => {

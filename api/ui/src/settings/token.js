@@ -2,13 +2,13 @@
 
 /** ROLES lists the roles with their meaning. whole roles cannot be limited to namespaces. */
 export const ROLES = {
-  viewer: { title: 'Viewer', about: 'sees everything except secrets' },
-  submitter: { title: 'Submitter', about: 'also starts, retries and cancels tasks and runs' },
-  developer: { title: 'Developer', about: 'also uploads modules and changes workflows' },
-  operator: { title: 'Operator', about: 'manages queues and workflows, but uploads no modules' },
-  namespace_admin: { title: 'Namespace admin', about: 'does everything in its namespaces' },
-  cluster_admin: { title: 'Cluster admin', about: 'does everything', whole: true },
-  metrics: { title: 'Metrics', about: 'only reads /metrics, for Prometheus', whole: true },
+  viewer: { title: 'Viewer', about: 'can view everything except secrets' },
+  submitter: { title: 'Submitter', about: 'can also start, retry and cancel tasks and runs' },
+  developer: { title: 'Developer', about: 'can also upload modules and change workflows' },
+  operator: { title: 'Operator', about: 'can manage queues and workflows, but not upload modules' },
+  namespace_admin: { title: 'Namespace admin', about: 'has full access to its namespaces' },
+  cluster_admin: { title: 'Cluster admin', about: 'has full access to the cluster', whole: true },
+  metrics: { title: 'Metrics', about: 'can only read /metrics, for Prometheus', whole: true },
 };
 
 export const roleTitle = (role) => ROLES[role]?.title ?? role;

@@ -1,9 +1,10 @@
 <script>
   import Add from '@lucide/svelte/icons/list-filter';
-  import Search from '@lucide/svelte/icons/search';
+
   import Retry from '@lucide/svelte/icons/rotate-cw';
   import Close from '@lucide/svelte/icons/x';
   import Popover from '../base/Popover.svelte';
+  import SearchField from '../base/SearchField.svelte';
   import { retryTasks } from './actions.js';
   import { FILTERS, filter } from './filter.svelte.js';
 
@@ -15,8 +16,8 @@
   let timer;
   let open = $state(false);
 
-  function typed(event) {
-    const q = event.target.value.trim();
+  function typed(text) {
+    const q = text.trim();
     clearTimeout(timer);
     timer = setTimeout(() => filter.set({ q }), PAUSE);
   }
@@ -43,19 +44,7 @@
 
 <div class="row">
   <form role="search" aria-label="Filter tasks" onsubmit={(e) => e.preventDefault()}>
-    <label class="search">
-      <Search />
-      <input
-        type="search"
-        aria-label="Search tasks"
-        placeholder="Argument, name, ID or error"
-        value={filter.own.q ?? ''}
-        oninput={typed}
-        spellcheck="false"
-        autocapitalize="off"
-        autocomplete="off"
-      />
-    </label>
+    <SearchField label="Search tasks" placeholder="Argument, name, ID or error" value={filter.own.q} onsearch={typed} />
     {#each chips as [name, text] (name)}
       <span class="chip">
         {text}: <b class="cut">{filter.own[name]}</b><button
@@ -68,7 +57,7 @@
         </button>
       </span>
     {/each}
-    {#if filter.anyAge}<span class="soft small">Of any age</span>{/if}
+    {#if filter.anyAge}<span class="soft small">All time</span>{/if}
   </form>
   <div class="end">
     {#if filter.retryable && !grouped}<button onclick={() => retryTasks(filter.retryable)}>
@@ -97,7 +86,7 @@
         type="checkbox"
         checked={grouped}
         onchange={(e) => filter.set({ group: e.currentTarget.checked ? 'cause' : '' })}
-      />Open failures by cause
+      />Group failures by cause
     </label>
   </div>
 </div>
@@ -117,21 +106,7 @@
     flex: 1;
     min-width: 0;
   }
-  .search {
-    position: relative;
-    flex: 0 1 300px;
-    min-width: 180px;
-  }
-  .search :global(svg) {
-    position: absolute;
-    top: calc(50% - 8px);
-    left: 10px;
-    color: var(--soft);
-  }
-  .search input {
-    width: 100%;
-    padding-left: 32px;
-  }
+
   .chip {
     display: inline-flex;
     align-items: center;
@@ -154,8 +129,7 @@
     padding: 0;
   }
   @container place (max-width: 640px) {
-    form[role],
-    .search {
+    form[role] {
       flex: 1 1 100%;
     }
     .end {

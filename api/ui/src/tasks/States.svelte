@@ -1,9 +1,10 @@
 <script>
   import { client } from '../base/client.svelte.js';
-  import { about } from '../base/format.js';
+
   import { Live } from '../base/live.svelte.js';
   import { overview } from '../base/overview.svelte.js';
   import { route } from '../base/route.svelte.js';
+  import StateFilter from '../base/StateFilter.svelte';
   import { codeless, counted } from '../base/states.js';
   import { times } from '../base/times.svelte.js';
   import { filter, GROUPS } from './filter.svelte.js';
@@ -28,70 +29,14 @@
       success: now.ended.success,
     };
   });
-  const current = $derived(filter.own.state ?? '');
+  const states = $derived(
+    GROUPS.map((g) => ({
+      ...g,
+      href: route.href('tasks', '', { state: g.state, cause: '', open: '', group: '' }),
+      current: g.state === (filter.own.state ?? ''),
+      count: counts[g.state],
+    })),
+  );
 </script>
 
-<nav aria-label="State">
-  {#each GROUPS as g (g.text)}
-    <a
-      href={route.href('tasks', '', { state: g.state, cause: '', open: '', group: '' })}
-      class={g.tone && `t-${g.tone}`}
-      aria-current={current === g.state ? 'true' : undefined}
-    >
-      {#if g.tone}<i></i>{/if}{g.text}
-      {#if counts[g.state] !== undefined}<b>{about(counts[g.state])}</b>{/if}
-    </a>
-  {/each}
-</nav>
-<small>
-  Newest first, but steps stay with their run.{counts.success === undefined
-    ? ''
-    : ' Finished maps and approvals are under All.'}
-</small>
-
-<style>
-  nav {
-    display: flex;
-    gap: 2px;
-    margin-inline: -10px;
-    overflow-x: auto;
-    scrollbar-width: none;
-  }
-  a {
-    display: flex;
-    align-items: center;
-    gap: 7px;
-    min-height: var(--control);
-    padding: 0 10px;
-    border-radius: var(--round);
-    font-weight: 500;
-    white-space: nowrap;
-    color: var(--soft);
-  }
-  a:hover {
-    color: var(--ink);
-    background: var(--hover);
-    text-decoration: none;
-  }
-  a[aria-current] {
-    color: var(--ink);
-    background: light-dark(#ececea, #23282b);
-  }
-  a:focus-visible {
-    outline-offset: -2px;
-  }
-  small {
-    color: var(--soft);
-  }
-  i {
-    width: 8px;
-    height: 8px;
-    border-radius: 50%;
-    background: var(--tone-fill);
-  }
-  b {
-    font-weight: 400;
-    color: var(--soft);
-    font-variant-numeric: tabular-nums;
-  }
-</style>
+<StateFilter {states} />

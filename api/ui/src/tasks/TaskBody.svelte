@@ -84,7 +84,7 @@
     if (ended(task.state)) return `${label(shownState(task))} ${times.ago(task.finished_at ?? task.created_at)}.`;
     if (task.state === 'received' || task.state === 'started')
       return `${task.started_at ? `Started ${times.ago(task.started_at)}` : 'Assigned'}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
-    return `${waitText({ ...task, sensor }) || 'Waits for a worker'}.`;
+    return `${waitText({ ...task, sensor }) || 'Waiting for a worker'}.`;
   });
 
   const facts = $derived(
@@ -130,7 +130,7 @@
     task
       ? [
           ['Retry of', task.retry_of],
-          [task.node ? 'Retried or marked as' : 'Retried as', task.retried_as],
+          [task.node ? 'Replaced by' : 'Retried as', task.retried_as],
           ['Not run because of', task.cause],
         ].filter(([, v]) => v)
       : [],
@@ -151,7 +151,7 @@
       <p class="soft">{name} <a class="mono" href={route.href('tasks', other)}>{short(other)}</a></p>
     {/each}
     {#if task.node && !brief}<p class="soft">
-        Belongs to <a href={route.href('runs', task.workflow_run, { node: task.node })}>
+        Part of <a href={route.href('runs', task.workflow_run, { node: task.node })}>
           step {task.node} of run {short(task.workflow_run)}
         </a>
       </p>{/if}
@@ -164,7 +164,7 @@
       value={(!ended(task.state) && reported) || (task.progress ?? reported)}
     />{/if}
   <div class="values">
-    {#if task.error?.trace}<Value label="Trace" text={task.error.trace} wrap={false} />{/if}
+    {#if task.error?.trace}<Value label="Traceback" text={task.error.trace} wrap={false} />{/if}
     {#if task.state === 'success' && 'result' in task}<Value label="Result" value={task.result} name={task.task} />{/if}
     {#if 'input' in task}<Value label="Input" value={task.input} />{/if}
     {#if Object.keys(given).length}<Value label="Arguments" value={given} />{/if}
@@ -189,7 +189,7 @@
       {#if !built}<dt>Module</dt>
         <dd>
           <a
-            href={route.href('code', task.module, {
+            href={route.href('modules', task.module, {
               view: 'source',
               version: task.version,
               find: task.task.split('.').at(-1),

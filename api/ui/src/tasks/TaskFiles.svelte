@@ -17,4 +17,4 @@
 </script>
 
 <Downloads title="Outputs" files={[...kept, ...stdout]} />
-<Downloads title="Files of the call" files={inputs} />
+<Downloads title="Input files" files={inputs} />

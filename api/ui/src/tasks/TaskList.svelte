@@ -16,6 +16,12 @@
   let at = $state(''); // id of the row with the keyboard focus
 
   const ROW = $derived(width < 600 ? 64 : 44);
+  const narrow = $derived(width < 760);
+  const columns = $derived(
+    narrow
+      ? 'minmax(100px, 3fr) 96px minmax(0, 2fr) 70px'
+      : 'minmax(120px, 1fr) 116px minmax(0, 1fr) minmax(0, 88px) 76px 76px',
+  );
   const top = $derived(Math.min(Math.floor(scroll / ROW), tasks.rows.length));
   const first = $derived(Math.max(0, top - AROUND));
   const last = $derived(Math.min(tasks.rows.length, Math.ceil((scroll + height) / ROW) + AROUND));
@@ -77,8 +83,16 @@
 {#if tasks.newer && top > 0}
   <button class="newer small" onclick={() => (box.scrollTop = 0)}><Up size={14} />Newest tasks</button>
 {/if}
+{#if width > 600}
+  <div class="heads" aria-hidden="true" style:width="{width}px" style:--columns={columns}>
+    <span>Task</span><span>State</span><span>Reason</span>
+    {#if !narrow}<span>Queue</span><span class="n">Duration</span>{/if}
+    <span class="n">Created</span>
+  </div>
+{/if}
 <div
   class="list"
+  style:--columns={columns}
   role="grid"
   aria-label="Newest tasks"
   aria-rowcount={tasks.more ? -1 : tasks.rows.length}
@@ -102,13 +116,23 @@
         selected={selected.has(t.id)}
         onopen={open}
         onpick={pick}
-        narrow={width < 760}
+        {narrow}
       />
     {/each}
   </div>
 </div>
 
 <style>
+  .heads {
+    display: grid;
+    grid-template-columns: var(--columns);
+    gap: var(--gap-3);
+    max-width: 100%;
+    padding: 6px var(--gap-6);
+    font-size: var(--small);
+    font-weight: 500;
+    color: var(--soft);
+  }
   .list {
     flex: 1;
     min-height: 0;

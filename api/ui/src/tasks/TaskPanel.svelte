@@ -65,7 +65,7 @@
     {#if failed && !retried(task)}<button class="main small" disabled={busy} onclick={retry}>
         <Retry size={14} />Retry
       </button>{/if}
-    <Menu label="Actions of the task" items={menu} />
+    <Menu label="Actions for the task" items={menu} />
   {/snippet}
   {#snippet subtitle()}<span class="mono" title={id}>{brief(id)}</span><Copy text={id} label="Copy ID" />{/snippet}
   <TaskBody {id} bind:task bind:this={body} />

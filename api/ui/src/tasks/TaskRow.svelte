@@ -51,8 +51,8 @@
       onclick={(e) => onpick(task.id, e.shiftKey)}
     />
   </span>
+  <span role="gridcell" class="name cut" title={callText(task)}><Call {task} /></span>
   <span role="gridcell" class="state"><State state={shownState(task)} /></span>
-  <span role="gridcell" class="name cut" class:alone={!reason} title={callText(task)}><Call {task} /></span>
   <span role="gridcell" class="reason cut" class:failed title={reason}>{reason}</span>
   <span role="gridcell" class="queue cut">{task.queue}</span>
   <span role="gridcell" class="took" title={task.resumes ? undefined : 'Run time of the last attempt'}>
@@ -66,10 +66,10 @@
     position: absolute;
     inset: 0 0 auto;
     display: grid;
-    grid-template-columns: 88px minmax(120px, 1fr) minmax(0, 1fr) minmax(0, 88px) 76px 76px;
+    grid-template-columns: var(--columns);
     gap: var(--gap-3);
     align-items: center;
-    padding: 0 var(--gap-5);
+    padding: 0 var(--gap-6);
     border-bottom: 1px solid var(--line-soft);
     cursor: pointer;
     white-space: nowrap;
@@ -89,7 +89,7 @@
   .pick {
     position: absolute;
     top: calc(50% - 8px);
-    left: 4px;
+    left: 8px;
     display: grid;
     opacity: 0;
   }
@@ -114,9 +114,7 @@
   .time {
     text-align: right;
   }
-  .narrow {
-    grid-template-columns: 84px minmax(100px, 3fr) minmax(0, 2fr) 70px;
-  }
+
   .narrow .queue,
   .narrow .took {
     display: none;
@@ -145,14 +143,6 @@
     }
     .time {
       grid-area: time;
-    }
-  }
-  @container (width > 600px) {
-    .alone {
-      grid-column-end: span 2;
-    }
-    .alone + .reason {
-      display: none;
     }
   }
 </style>

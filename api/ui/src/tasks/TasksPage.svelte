@@ -1,14 +1,19 @@
 <script>
   import { untrack } from 'svelte';
   import Inbox from '@lucide/svelte/icons/inbox';
+  import { client } from '../base/client.svelte.js';
   import { many } from '../base/format.js';
   import Empty from '../base/Empty.svelte';
   import { isUnused, overview } from '../base/overview.svelte.js';
+  import Page from '../base/Page.svelte';
   import { route } from '../base/route.svelte.js';
+  import RunButton from '../base/RunButton.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import { changes } from '../base/stream.svelte.js';
   import Failures from '../home/Failures.svelte';
   import Start from '../home/Start.svelte';
+  import { tasksOf } from '../modules/params.js';
+  import RunTask from '../modules/RunTask.svelte';
   import { filter } from './filter.svelte.js';
   import Filters from './Filters.svelte';
   import Histogram from './Histogram.svelte';
@@ -20,6 +25,7 @@
 
   const tasks = new Tasks();
   let list = $state();
+  let run = $state();
   let selected = $state.raw(new Set());
 
   $effect(() => {
@@ -42,19 +48,25 @@
   }
 </script>
 
-<svelte:head><title>Tasks · Windrow</title></svelte:head>
-
 <div class="split">
   <section class="tasks" aria-label="Tasks">
-    <h1 class="unseen">Tasks</h1>
+    <Page title="Tasks" wide>
+      {#snippet actions()}
+        <RunButton
+          noun="task"
+          load={() => client.all('modules').then(tasksOf)}
+          onpick={({ name, task, module }) => run.ask(name, task, module)}
+        />
+      {/snippet}
+      {#if !unused}
+        <States />
+        <Filters {grouped} />
+        <Histogram />
+      {/if}
+    </Page>
     {#if unused}
       <div class="start"><Start /></div>
     {:else}
-      <div class="top">
-        <States />
-        <Histogram />
-        <Filters {grouped} />
-      </div>
       {#if tasks.fault}<p class="fault" role="alert">{tasks.fault}</p>{/if}
       {#if grouped}
         <div class="causes">
@@ -68,9 +80,7 @@
         <Empty
           icon={Inbox}
           title="No tasks match"
-          text={filter.anyAge
-            ? 'No stored task matches the filters.'
-            : 'No stored task that was created in this time range matches the filters.'}
+          text={filter.anyAge ? 'Try removing a filter.' : 'Try removing a filter or choosing a longer time range.'}
         >
           {#if Object.keys(filter.own).length}<button onclick={() => filter.clear()}>Clear filters</button>{/if}
         </Empty>
@@ -94,6 +104,8 @@
   {/if}
 </div>
 
+<RunTask bind:this={run} />
+
 <style>
   .tasks {
     position: relative;
@@ -101,25 +113,19 @@
     flex-direction: column;
     min-height: 0;
   }
-  .top {
-    display: grid;
-    grid-template-columns: minmax(0, 1fr);
-    gap: var(--gap-3);
-    padding: var(--gap-4) var(--gap-5) var(--gap-3);
+  .tasks > :global(.page.wide) {
+    padding-bottom: var(--gap-2);
   }
   .start,
   .causes {
-    padding: 0 var(--gap-5) var(--gap-5);
+    padding: 0 var(--gap-6) var(--gap-5);
     overflow: auto;
   }
-  .start {
-    padding-top: var(--gap-7);
-  }
+
   .fault {
-    padding: 0 var(--gap-5) var(--gap-3);
+    padding: 0 var(--gap-6) var(--gap-3);
   }
   @media (max-width: 720px) {
-    .top,
     .start,
     .causes {
       padding-inline: var(--gap-4);

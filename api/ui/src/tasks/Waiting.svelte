@@ -49,7 +49,9 @@
   />{/each}
 <section aria-label="Function">
   <p class="soft">
-    Its code is version {task.version}{own?.version === task.version ? `, uploaded ${times.ago(own.created_at)}` : ''}.
+    It is running version {task.version}{own?.version === task.version
+      ? `, uploaded ${times.ago(own.created_at)}`
+      : ''}.
     {#if newest?.version > task.version}The newest is version {newest.version}.{/if}
   </p>
   <p>
@@ -57,7 +59,7 @@
   </p>
   {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
   {#if stack && stack.attempt !== task.attempt}<p class="soft">
-      The function has continued since this stack was read.
+      The function has resumed since this stack was captured.
     </p>{/if}
   {#each stack?.frames ?? [] as frame, i (i)}
     <p class="mono">{frame.file}:{frame.line} in {frame.function}</p>

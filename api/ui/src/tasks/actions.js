@@ -19,7 +19,7 @@ const RESUME = {
   body: { resume: true },
 };
 const FROM_START = {
-  label: 'Start from the first line, which repeats all finished steps',
+  label: 'Start over from the beginning, repeating all completed steps',
   flag: '--from-start',
   body: { from_start: true },
 };
@@ -48,12 +48,12 @@ export function retryTasks(which, count, done, choices) {
   };
   ask({
     title: count ? `Retry ${many(count, 'task')}?` : 'Retry all open failures that match?',
-    text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Tasks of a workflow run again in their run, with all downstream steps. A map repeats all its failed items.',
+    text: 'Each one runs again with the same arguments and the current version of the code, as a new task. Workflow steps are retried within their run, along with their downstream steps. For a map, all failed items are retried.',
     preview: async () => {
       const all = await client
         .post('tasks/retry', { ...which, ...(choices && FROM_START.body), dry_run: true })
         .catch(askAgain);
-      const running = all.running ? [`Left out, because still running: ${many(all.running, 'step')}`] : [];
+      const running = all.running ? [`Skipped because they are still running: ${many(all.running, 'step')}`] : [];
       if (!all.ids.length) return ['None of them can be retried.', ...running];
       const rest = all.ids.length - NAMED;
       const ids = all.ids.slice(0, NAMED).map(brief).join(', ');
@@ -146,9 +146,9 @@ async function describeResumePoint(task, point) {
   return [
     point.committed
       ? 'It would resume right after its last exactly_once commit'
-      : 'It would resume at its last wait, which returns the same answer as before',
+      : 'It would resume at its last wait, which returns the same value as before',
     frame && `Last wait: ${frame.file}:${frame.line} in ${frame.function}${frame.code ? `: ${frame.code}` : ''}`,
-    point.started_children && 'It has started other tasks. Those after the resume point would start again',
+    point.started_children && 'It has started other tasks. Any that come after the resume point would be started again',
     ...log.map((line) => `Log: ${line}`),
     `Then it failed with ${task.error.type}: ${task.error.message.split('\n')[0]}`,
   ].filter(Boolean);
@@ -163,7 +163,7 @@ async function lastLogLines({ id, attempt }) {
 export function dismiss(which, count, done) {
   ask({
     title: `Dismiss ${many(count, 'failure')}?`,
-    text: 'Nothing runs again. Dismissed tasks leave Home and stay in the list of failed tasks, where you can still retry them.',
+    text: 'Nothing runs again. Dismissed failures no longer appear on Home. You can still find and retry them under Tasks.',
     command: `windrow task dismiss ${which.ids ? which.ids.map(brief).join(' ') : `--cause ${which.cause}`}`,
     action: 'Dismiss',
     run: async () => {
@@ -181,11 +181,11 @@ export function revokeTasks(list, done) {
   const cleansUp = list.some((t) => t.resumes || t.state === 'deferred');
   const terminate = !cleansUp && list.some((t) => t.state === 'started' || t.state === 'received');
   const effect = terminate
-    ? 'A task that runs will be stopped immediately, without a clean-up, and its progress is lost.'
-    : 'A task that runs continues to its next wait or its end. A function that waits is cancelled, and can clean up.';
+    ? 'Running tasks will be stopped immediately, without cleanup, and their progress will be lost.'
+    : 'Running tasks continue until they finish or reach their next wait. Paused durable functions are cancelled and can clean up.';
   ask({
     title: `Revoke ${list.length === 1 ? list[0].task : many(list.length, 'task')}?`,
-    text: `${effect} ${list.some((t) => t.run_id) ? 'This also affects the later steps of its run. ' : ''}You cannot undo this. To run a task later, submit it again.`,
+    text: `${effect} ${list.some((t) => t.run_id) ? 'This also affects the later steps of its run. ' : ''}This can't be undone. To run a task later, submit it again.`,
     command: `windrow task revoke ${terminate ? '--terminate ' : ''}${list.map((t) => brief(t.id)).join(' ')}`,
     action: 'Revoke',
     danger: true,

@@ -33,7 +33,7 @@
   const path = $derived(`workflows/${encodeURIComponent(name)}/backfill`);
   const command = $derived(
     [
-      'windrow workflow backfill',
+      'windrow backfill create',
       name,
       `--from ${from} --to ${to}`,
       reprocess !== 'none' && `--reprocess ${reprocess}`,
@@ -88,19 +88,19 @@
     <label class="captioned">
       Dates that already have a run
       <select bind:value={reprocess}>
-        <option value="none">Leave them out</option>
+        <option value="none">Skip them</option>
         <option value="failed">Run them again if they failed</option>
         <option value="completed">Run all of them again</option>
       </select>
     </label>
     <label class="captioned">
-      Runs at the same time<input type="number" min="1" max="1000" bind:value={parallel} required />
+      Concurrent runs<input type="number" min="1" max="1000" bind:value={parallel} required />
     </label>
     <div class="preview" role="status">
       {#if preview}
         <p>
           <b>{many(total, 'run')}</b>{#if preview.skipped}<span class="soft">
-              , {many(preview.skipped, 'date')} left out
+              , {many(preview.skipped, 'date')} skipped
             </span>{/if}
         </p>
         <p class="soft small">

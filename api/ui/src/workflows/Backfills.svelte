@@ -45,7 +45,7 @@
   async function steer(b, action) {
     try {
       await post(b, action);
-      toasts.show(action === 'pause' ? 'Paused the backfill. Running runs continue.' : 'Resumed the backfill', {
+      toasts.show(action === 'pause' ? 'Paused the backfill. Active runs will continue.' : 'Resumed the backfill', {
         undo: () => post(b, action === 'pause' ? 'resume' : 'pause'),
       });
     } catch (f) {
@@ -55,7 +55,7 @@
   const cancel = (b) =>
     ask({
       title: 'Cancel this backfill?',
-      text: `This cancels ${many(b.runs.running + b.runs.queued, 'run')} and starts no new ones. You cannot undo this.`,
+      text: `This cancels ${many(b.runs.running + b.runs.queued, 'run')} and starts no new ones. This can't be undone.`,
       command: `windrow backfill cancel ${brief(b.id)}`,
       action: 'Cancel the backfill',
       danger: true,
@@ -81,12 +81,12 @@
             {inZone(timezone).day(b.start)} – {inZone(timezone).day(b.end)}
           </a>
           <State state={b.paused && b.state === 'running' ? 'paused' : b.state} />
-          <Menu label="Actions of the backfill" items={menu(b)} />
+          <Menu label="Actions for the backfill" items={menu(b)} />
         </div>
         <span class="bar" role="img" aria-label={text(b)}>
           {#each STATES as [s, tone] (s)}<i class="t-{tone}" style:width="{(b.runs[s] / total(b)) * 100}%"></i>{/each}
         </span>
-        <p class="soft small">{text(b)}{b.skipped ? `, ${b.skipped} left out` : ''}</p>
+        <p class="soft small">{text(b)}{b.skipped ? `, ${b.skipped} skipped` : ''}</p>
         {#if b.error}<p class="fault small">{b.error}</p>{/if}
       </li>
     {/each}
@@ -95,7 +95,7 @@
   <p class="none soft">
     {scheduled
       ? 'A backfill runs the workflow for past dates of its schedule.'
-      : 'A backfill needs a schedule, which says for which dates to run.'}
+      : 'Add a schedule first. It determines which dates a backfill runs.'}
   </p>
 {:else if list.fault}
   <p class="fault" role="alert">{list.fault}</p>

@@ -1,5 +1,4 @@
 <script>
-  import Pencil from '@lucide/svelte/icons/pencil';
   import { client } from '../base/client.svelte.js';
   import Copy from '../base/Copy.svelte';
   import { exactly } from '../base/exact.js';
@@ -8,11 +7,11 @@
   import Section from '../base/Section.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import Time from '../base/Time.svelte';
-  import Edit from './Edit.svelte';
+  import DefinitionLine from './DefinitionLine.svelte';
   import { shortOf, yamlOf } from './yaml.js';
 
   // The definition in one of its versions, and what has changed between two.
-  let { workflow, ondone } = $props();
+  let { workflow } = $props();
 
   const versions = $derived((workflow.versions ?? [workflow.version]).toReversed());
   const version = $derived(Number(route.query.version) || workflow.version);
@@ -23,7 +22,6 @@
   let shown = $state.raw();
   let changes = $state.raw();
   let fault = $state('');
-  let edit = $state();
 
   $effect(() => {
     const abort = new AbortController();
@@ -50,7 +48,7 @@
   <section aria-label="Definition">
     <header>
       <label>
-        Version of the definition
+        Version
         <select value={version} onchange={(e) => set({ version: e.currentTarget.value, from: '' })}>
           {#each versions as v (v)}<option value={v}>{v}</option>{/each}
         </select>
@@ -58,16 +56,15 @@
       {#if shown}<span class="soft">created <Time at={shown.created_at} /></span>{/if}
       <span class="end">
         {#if text}<Copy {text} label="Copy the definition" />{/if}
-        <button onclick={() => edit.ask(workflow.name, text, workflow)}><Pencil />Edit</button>
       </span>
     </header>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     {#if text}<pre
         tabindex="0"
         role="region"
-        aria-label="Definition, as YAML">{#each text.split('\n') as line, i (i)}{@const [, space, key, rest] =
-            /^(\s*(?:- )?)((?:[\w.-]+|"[^"]*"):)?(.*)$/.exec(line)}{space}{#if key}<b>{key}</b
-            >{/if}{rest}{'\n'}{/each}</pre>{:else if !fault}<Skeleton rows={12} />{/if}
+        aria-label="Definition, as YAML">{#each text.split('\n') as line, i (i)}<DefinitionLine
+            {line}
+          />{/each}</pre>{:else if !fault}<Skeleton rows={12} />{/if}
   </section>
   {#if versions.length > 1}
     <Section title="Changes" count={changes && many(changes.length, 'field')}>
@@ -89,14 +86,13 @@
           </li>
         {:else}
           <li class="soft">
-            {!from ? 'There is no earlier version.' : changes ? 'These definitions do not differ.' : ''}
+            {!from ? 'There is no earlier version.' : changes ? 'These versions are identical.' : ''}
           </li>
         {/each}
       </ul>
     </Section>
   {/if}
 </div>
-<Edit bind:this={edit} {ondone} />
 
 <style>
   .parts {
@@ -126,10 +122,6 @@
   }
   pre {
     padding: var(--gap-3) var(--gap-4);
-  }
-  b {
-    font-weight: 500;
-    color: var(--running);
   }
   ul {
     margin: 0;

@@ -235,7 +235,7 @@
         type="button"
         onclick={() => (folded = new Set(folded.size ? [] : plan.groups.keys()))}
       >
-        {folded.size ? 'Unfold' : 'Fold'} groups
+        {folded.size ? 'Expand' : 'Collapse'} groups
       </button>{/if}
     <span class="zoom">
       <button type="button" class="plain icon" aria-label="Zoom out" onclick={() => scale(zoom / 1.4)}>
@@ -285,7 +285,7 @@
                 class="title"
                 style:left="{f.x + 4}px"
                 style:top="{f.y}px"
-                aria-label="Fold group {f.group}"
+                aria-label="Collapse group {f.group}"
                 onclick={() => fold(f.group)}
               >
                 {f.group.slice(f.group.lastIndexOf('.') + 1)}

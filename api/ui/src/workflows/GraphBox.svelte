@@ -19,7 +19,7 @@
     class="{look} many"
     class:one={!detail}
     {style}
-    aria-label="Unfold group {box.group}, {box.names.length} steps{state ? `, ${word(state)}` : ''}"
+    aria-label="Expand group {box.group}, {box.names.length} steps{state ? `, ${word(state)}` : ''}"
     onclick={onfold}
   >
     {@render content()}

@@ -1,7 +1,7 @@
 <script>
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
-  import { label } from '../base/states.js';
+  import { label, runState } from '../base/states.js';
   import { times } from '../base/times.svelte.js';
   import { RunView } from '../run/run.svelte.js';
   import { timelineOf } from '../run/timeline.js';
@@ -30,10 +30,10 @@
 
 {#if runs.dates.length}
   <label>
-    States of the run
+    Run
     <select value={id} onchange={(e) => route.go('workflows', runs.workflow, { at: e.currentTarget.value }, true)}>
       {#each runs.dates.toReversed() as d (d.at)}<option value={d.run.id}>
-          {times.runDate(d.run)}, {label(d.run.state)}
+          {times.runDate(d.run)}, {label(runState(d.run))}
         </option>{/each}
     </select>
   </label>

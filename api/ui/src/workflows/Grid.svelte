@@ -2,7 +2,7 @@
   import { untrack } from 'svelte';
   import { span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
-  import { label, runEnded, tone } from '../base/states.js';
+  import { label, runEnded, runState, tone } from '../base/states.js';
   import { sign, worst } from './course.js';
   import { level, took, usual } from './dates.js';
   import { rowsOf } from './plan.js';
@@ -59,7 +59,7 @@
   const told = ({ at, run, tries }) =>
     [
       runs.zone.exact(at),
-      label(run.state),
+      label(runState(run)),
       runEnded(run.state) && span(took(run)),
       run.type !== 'scheduled' && run.type,
       tries > 1 && `the newest of ${tries} runs`,
@@ -148,14 +148,14 @@
 >
   <div class="row runs" role="row" aria-rowindex="1">
     <span class="name soft small" role="columnheader">
-      {rows.length ? `Duration; dates in ${runs.zone.name}` : 'No steps match'}
+      {rows.length ? `Dates in ${runs.zone.name}` : 'No steps match'}
     </span>
     {#each dates as d, i (d.at)}
-      <span class="run t-{tone(d.run.state)}" role="columnheader">
+      <span class="run t-{tone(runState(d.run))}" role="columnheader">
         <a href={route.href('runs', d.run.id)} tabindex="-1" title={told(d)}>
           {#if heads[i].above}<em>{heads[i].above}</em>{/if}
           <span>{heads[i].text}</span>
-          <span class="unseen">{label(d.run.state)}</span>
+          <span class="unseen">{label(runState(d.run))}</span>
           <span class="bar">
             <i style:height="{Math.round(level(d.run, median) * 44)}px" class:filled={d.run.type === 'backfill'}></i>
           </span>

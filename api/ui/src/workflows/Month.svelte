@@ -1,7 +1,7 @@
 <script>
   import { count, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
-  import { label, tone } from '../base/states.js';
+  import { label, runState, tone } from '../base/states.js';
   import Backfill from './Backfill.svelte';
   import { took } from './dates.js';
   import { monthsOf } from './month.js';
@@ -15,7 +15,7 @@
 
   const worst = (day) =>
     day.dates.find((d) => d.run.state === 'failed') ??
-    day.dates.find((d) => d.run.state !== 'success') ??
+    day.dates.find((d) => runState(d.run) !== 'success') ??
     day.dates.at(-1);
   const href = (day) =>
     day.dates.length === 1
@@ -88,7 +88,7 @@
           {#if !day}
             <span></span>
           {:else if day.dates.length}
-            {@const state = worst(day).run.state}
+            {@const state = runState(worst(day).run)}
             <a
               class="day t-{tone(state)} s-{state}"
               class:between={between(day)}

@@ -37,7 +37,7 @@
       {/each}
     </span>
     <span class="end">
-      <a href={route.href('runs', '', { workflow: runs.workflow })}>All runs as a list</a>
+      <a href={route.href('runs', '', { workflow: runs.workflow })}>View as a list</a>
       {#if runs.more}<button class="small" disabled={runs.loading} onclick={() => runs.extend()}>
           Older runs
         </button>{/if}
@@ -45,7 +45,7 @@
   </div>
   {#if look === 'grid'}<Grid {plan} {runs} {search} />{:else}<Month {runs} />{/if}
 {:else if !runs.loading}
-  <Empty icon={Play} title="No runs yet" text="Start a run, or let a schedule do it.">
+  <Empty icon={Play} title="No runs yet" text="Start a run now, or add a schedule.">
     <button class="main" onclick={onstart}>Run now</button>
     <a class="button" href={route.href('workflows', runs.workflow, { view: 'schedule' })}>Add a schedule</a>
   </Empty>

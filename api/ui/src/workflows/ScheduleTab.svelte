@@ -4,9 +4,9 @@
   import { ask } from '../base/confirm.svelte.js';
   import Section from '../base/Section.svelte';
   import { toasts } from '../base/toasts.svelte.js';
-  import { definitionOf, textsOf } from '../calendar/clock.js';
-  import ClockForm from '../calendar/ClockForm.svelte';
-  import NextTimes from '../calendar/NextTimes.svelte';
+  import { definitionOf, textsOf } from '../schedules/clock.js';
+  import ClockForm from '../schedules/ClockForm.svelte';
+  import NextTimes from '../schedules/NextTimes.svelte';
   import Backfill from './Backfill.svelte';
   import Backfills from './Backfills.svelte';
 
@@ -56,8 +56,8 @@
   const remove = () =>
     ask({
       title: 'Remove the schedule?',
-      text: `${workflow.name} then runs only when somebody starts it. This creates a new version of the workflow.`,
-      command: `windrow workflow apply ${workflow.name}.yaml`,
+      text: `${workflow.name} will then only run when started manually. This creates a new version of the workflow.`,
+      command: `windrow push ${workflow.name}.yaml`,
       action: 'Remove',
       run: async () => {
         const old = before;
@@ -81,14 +81,14 @@
             bind:fault
           />{/if}
         {#if workflow.module}<p class="soft small">
-            This workflow belongs to module {workflow.module}. The next upload of the module replaces your changes.
+            This workflow belongs to module {workflow.module}. The next upload will overwrite your changes.
           </p>{/if}
         <div class="buttons">
           <button class="main" disabled={busy || Boolean(fault) || !timed}>Save schedule</button>
         </div>
       </form>
     {:else}
-      <p class="none soft">{workflow.name} runs only when somebody starts it.</p>
+      <p class="none soft">{workflow.name} only runs when started manually.</p>
       <button onclick={() => (editing = true)}><Plus />Add a schedule</button>
     {/if}
   </Section>

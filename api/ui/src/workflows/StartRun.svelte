@@ -9,6 +9,7 @@
   import { quote } from '../base/shell.js';
   import Skeleton from '../base/Skeleton.svelte';
   import { toasts } from '../base/toasts.svelte.js';
+  import { readTime } from '../base/zones.js';
 
   // Starts a run of a workflow, with a form for its parameters. It can begin with
   // the parameters and dates of an earlier run.
@@ -17,6 +18,7 @@
   let schema = $state.raw();
   let form = $state();
   let logical = $state('');
+  let zone = $state('UTC'); // of the workflow's schedule, in which the dates of its runs are shown
   let note = $state('');
   let command = $state('');
   let fault = $state('');
@@ -32,32 +34,42 @@
     files = [];
     describe();
     try {
-      schema = (await client.exact(`workflows/${encodeURIComponent(workflow)}`)).definition.params ?? {};
+      const { definition } = await client.exact(`workflows/${encodeURIComponent(workflow)}`);
+      schema = definition.params ?? {};
+      zone = definition.schedule?.timezone || 'UTC';
     } catch (f) {
       fault = f.message;
     }
   }
 
-  // The form tells its value only on request.
+  const initial = $derived(old && (old.params ?? {}));
+  const hasParams = $derived(schema && Object.keys({ ...schema.properties, ...initial }).length > 0);
+
+  // Returns undefined if the server should copy the parameters of the earlier run.
+  function readParams() {
+    const params = form?.value();
+    if (!old || !params) return params;
+    if (params === initial) return undefined;
+    if (!Object.keys(params).length) throw new Error("To run without any parameters, use Run on the workflow's page.");
+    return params;
+  }
+
+  function readDate() {
+    if (logical) return readTime(logical, zone);
+    return old ? undefined : new Date().toISOString(); // as in Airflow 3, whose runs have none otherwise
+  }
+
   function describe() {
-    let params = {};
+    const words = ['windrow workflow run', name];
+    if (old) words.push(`--copy ${brief(old.id)}`);
     try {
-      params = form?.value() ?? {};
+      if (logical) words.push(`--date ${readDate()}`);
+      const params = readParams() ?? {};
+      if (Object.keys(params).length) words.push(`--params ${quote(JSON.stringify(params))}`);
     } catch {
-      // The text is not complete.
+      // The user is still typing.
     }
-    const given = Object.keys(params).length
-      ? `--params '${JSON.stringify(params).replaceAll("'", String.raw`'\''`)}'`
-      : '';
-    command = [
-      'windrow workflow run',
-      name,
-      old && `--copy ${brief(old.id)}`,
-      logical && `--date ${new Date(logical).toISOString()}`,
-      given,
-    ]
-      .filter(Boolean)
-      .join(' ');
+    command = words.join(' ');
   }
 
   function close() {
@@ -70,13 +82,7 @@
     busy = true;
     fault = '';
     try {
-      const date = logical ? new Date(logical) : old ? undefined : new Date(); // as in Airflow 3, whose runs have none otherwise
-      const body = {
-        params: form?.value(),
-        note: note || undefined,
-        logical_date: date?.toISOString(),
-        rerun_of: old?.id,
-      };
+      const body = { params: readParams(), note: note || undefined, logical_date: readDate(), again: old?.id };
       upload = new AbortController();
       const { id } = await client.postWithFiles(`workflows/${encodeURIComponent(name)}/runs`, body, {
         part: 'run',
@@ -102,16 +108,16 @@
   onclose={close}
 >
   <form class="dialog-form" onsubmit={start} oninput={describe} onchange={describe}>
-    {#if schema?.properties}<Form bind:this={form} {schema} initial={old?.params} />{:else if schema}<p class="soft">
+    {#if hasParams}<Form bind:this={form} {schema} {initial} label="Parameters" />{:else if schema}<p class="soft">
         This workflow has no parameters.
       </p>{:else if !fault}<Skeleton rows={3} />{/if}
     <FilePicker bind:files {progress} />
     <details>
       <summary>Logical date and note</summary>
       <label class="captioned">
-        Logical date, in your browser's time zone<input type="datetime-local" step="1" bind:value={logical} />
+        Logical date ({zone})<input type="datetime-local" step="1" bind:value={logical} />
       </label>
-      <label class="captioned">Note<textarea rows="2" maxlength="4000" bind:value={note}></textarea></label>
+      <label class="captioned">Note<textarea rows="2" bind:value={note}></textarea></label>
     </details>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text={command + fileFlags} />

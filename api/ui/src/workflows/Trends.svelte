@@ -63,8 +63,8 @@
   <table class="cards">
     <thead>
       <tr>
-        <th>Step</th><th>Last attempt on {many(read.length, 'recent date')}</th><th class="n">Usually</th><th class="n">
-          Last of these dates
+        <th>Step</th><th>Last {many(read.length, 'run')}</th><th class="n">Median duration</th><th class="n">
+          Latest
         </th><th class="n">Change</th>
       </tr>
     </thead>
@@ -74,7 +74,7 @@
           <td class="name">
             <a class="quiet" href={route.href('runs', r.points.at(-1).id, { node: r.node })}>{r.node}</a>
           </td>
-          <td data-label="Recent dates">
+          <td data-label="Recent runs">
             <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
             <span
               class="bars"
@@ -93,8 +93,8 @@
                 </span>{/each}
             </span>
           </td>
-          <td class="n" data-label="Usually">{span(r.usual) || '–'}</td>
-          <td class="n" data-label="Last of these dates">{span(r.last) || '–'}</td>
+          <td class="n" data-label="Median">{span(r.usual) || '–'}</td>
+          <td class="n" data-label="Latest">{span(r.last) || '–'}</td>
           <td class="n soft" class:slow={r.change > NOTABLE} class:fast={r.change < -NOTABLE} data-label="Change">
             {Math.abs(r.change) < 0.05 ? '–' : `${r.change > 0 ? '+' : '−'}${Math.round(Math.abs(r.change) * 100)} %`}
           </td>
@@ -102,11 +102,11 @@
       {/each}
     </tbody>
   </table>
-  {#if rows.length > ROWS}<p class="soft">The slowest {ROWS} of {rows.length} steps are shown.</p>{/if}
+  {#if rows.length > ROWS}<p class="soft">Showing the slowest {ROWS} of {rows.length} steps.</p>{/if}
 {:else if rows || (!runs.loading && !wanted.length)}
   <Empty
     title="No durations to show"
-    text="Trends need a recent date whose newest run has finished, with at most 1,000 steps."
+    text="Trends appear once a run has finished. Runs with more than 1,000 steps are not included."
   />
 {:else if !fault}
   <Skeleton rows={8} />

@@ -1,7 +1,7 @@
 <script>
   import { untrack } from 'svelte';
   import Play from '@lucide/svelte/icons/play';
-  import Plus from '@lucide/svelte/icons/plus';
+
   import Flow from '@lucide/svelte/icons/workflow';
   import { client } from '../base/client.svelte.js';
   import Empty from '../base/Empty.svelte';
@@ -10,12 +10,13 @@
   import Menu from '../base/Menu.svelte';
   import Page from '../base/Page.svelte';
   import { route } from '../base/route.svelte.js';
+  import SearchField from '../base/SearchField.svelte';
   import Skeleton from '../base/Skeleton.svelte';
   import Time from '../base/Time.svelte';
-  import ImportErrors from '../code/ImportErrors.svelte';
+  import ImportErrors from '../modules/ImportErrors.svelte';
   import { workflowActions } from './actions.js';
   import { lastEnded, usual } from './dates.js';
-  import Edit from './Edit.svelte';
+
   import { Recent } from './recent.svelte.js';
   import RunBars from './RunBars.svelte';
   import StartRun from './StartRun.svelte';
@@ -46,7 +47,6 @@
   });
 
   let start = $state();
-  let edit = $state();
 
   const last = (dates, ...states) => lastEnded(dates.map((d) => d.run).filter((r) => states.includes(r.state)));
   // The last failure is grey once a later run has succeeded.
@@ -58,21 +58,11 @@
 <Page title="Workflows">
   {#snippet actions()}
     <a class="button" href={route.href('assets')}>Assets</a>
-    <a class="button" href={route.href('runs', '', { kind: 'workflow' })}>All runs</a>
-    <button class="main" onclick={() => edit.ask()}><Plus />New workflow</button>
   {/snippet}
   {#each modules.data ?? [] as module (module.name)}<ImportErrors {module} />{/each}
   {#if list.data?.length || tag}
     <form role="search" aria-label="Filter workflows" onsubmit={(e) => e.preventDefault()}>
-      <input
-        type="search"
-        aria-label="Find workflows"
-        placeholder="Find workflows"
-        value={route.query.name ?? ''}
-        oninput={(e) => set({ name: e.currentTarget.value })}
-        spellcheck="false"
-        autocomplete="off"
-      />
+      <SearchField label="Search workflows" value={route.query.name} onsearch={(name) => set({ name })} />
       {#each tags as t (t)}
         <a
           class="button small"
@@ -90,8 +80,8 @@
     <table class="cards">
       <thead>
         <tr>
-          <th>Workflow</th><th>Recent dates</th><th class="n">Usually</th><th>Next run</th><th>
-            Last failure of these dates
+          <th>Workflow</th><th>Recent runs</th><th class="n">Median duration</th><th>Next run</th><th>
+            Last failure
           </th><th class="menu-cell"><span class="unseen">Actions</span></th>
         </tr>
       </thead>
@@ -118,14 +108,14 @@
                 </a>{/if}
               {#if w.description}<p class="soft small cut">{w.description}</p>{/if}
             </td>
-            <td class="dates" data-label="Recent dates">
+            <td class="dates">
               {#if dates}<RunBars {dates} name={w.name} />{/if}
             </td>
-            <td class="n soft" data-label="Usually">{span(usual((dates ?? []).map((d) => d.run))) || '–'}</td>
+            <td class="n soft usual">{span(usual((dates ?? []).map((d) => d.run))) || '–'}</td>
             <td class="soft" data-label="Next run">
-              {#if w.next_fires?.length && !w.paused}<Time at={w.next_fires[0]} />{:else}–{/if}
+              {#if w.next_fires?.length && !w.paused}<Time at={w.next_fires[0]} />{/if}
             </td>
-            <td class="reason" data-label="Last failure of these dates">
+            <td class="reason">
               {#if failed}<a
                   class="cut"
                   class:recovered={recovered(dates)}
@@ -133,7 +123,7 @@
                   title={reason(failed)}
                 >
                   {reason(failed)}
-                </a>{:else}<span class="soft">–</span>{/if}
+                </a>{/if}
             </td>
             <td class="menu-cell">
               <span class="row">
@@ -145,7 +135,7 @@
                 >
                   <Play />
                 </button>
-                <Menu label="Actions of {w.name}" items={workflowActions(w, list.refresh)} />
+                <Menu label="Actions for {w.name}" items={workflowActions(w, list.refresh)} />
               </span>
             </td>
           </tr>
@@ -153,7 +143,7 @@
       </tbody>
     </table>
   {:else if list.data && (tag || search)}
-    <Empty icon={Flow} title="No workflows match" text="No workflow has this tag or name.">
+    <Empty icon={Flow} title="No workflows match" text="Try another name or tag.">
       <button onclick={() => set({ tag: '', name: '' })}>Clear filters</button>
     </Empty>
   {:else if list.data}
@@ -162,15 +152,13 @@
       title="No workflows yet"
       text="A workflow runs tasks in order, on a schedule or when you start it."
     >
-      <button class="main" onclick={() => edit.ask()}><Plus />New workflow</button>
-      <a class="button" href={route.href('code')}>Upload a module with workflows</a>
+      <a class="button main" href={route.href('modules')}>Upload a module</a>
     </Empty>
   {:else if !list.fault}
     <Skeleton rows={8} />
   {/if}
 </Page>
 <StartRun bind:this={start} />
-<Edit bind:this={edit} ondone={(name) => route.go('workflows', name)} />
 
 <style>
   form {
@@ -179,9 +167,7 @@
     align-items: center;
     gap: var(--gap-2);
   }
-  input {
-    width: 240px;
-  }
+
   .on {
     background: var(--selected);
     border-color: var(--accent);
@@ -225,9 +211,11 @@
       width: auto;
       max-width: none;
     }
-    .dates,
     .reason {
       grid-column: 1 / -1;
+    }
+    .usual {
+      display: none;
     }
     .name {
       padding-right: 72px !important;

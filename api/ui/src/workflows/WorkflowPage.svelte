@@ -1,20 +1,20 @@
 <script>
   import Play from '@lucide/svelte/icons/play';
   import { client } from '../base/client.svelte.js';
-  import { many, span, when } from '../base/format.js';
+  import { when } from '../base/format.js';
   import { Live } from '../base/live.svelte.js';
   import Menu from '../base/Menu.svelte';
   import Page from '../base/Page.svelte';
   import { route } from '../base/route.svelte.js';
   import Skeleton from '../base/Skeleton.svelte';
   import State from '../base/State.svelte';
-  import { label } from '../base/states.js';
+  import { label, runState } from '../base/states.js';
   import Tabs from '../base/Tabs.svelte';
   import { times } from '../base/times.svelte.js';
-  import Source from '../code/Source.svelte';
+  import Source from '../modules/Source.svelte';
   import { workflowActions } from './actions.js';
   import Backfill from './Backfill.svelte';
-  import { lastEnded, usual } from './dates.js';
+  import { lastEnded } from './dates.js';
   import Definition from './Definition.svelte';
   import GraphTab from './GraphTab.svelte';
   import { planOf } from './plan.js';
@@ -65,16 +65,10 @@
       href: route.href('workflows', name, { view: v === 'runs' ? '' : v }),
     })),
   );
-  const median = $derived(usual(runs.dates.map((d) => d.run)));
   const last = $derived(lastEnded(runs.items));
-  const newest = $derived(runs.items[0]);
-  $effect(() => plan && runs.detail(plan, shown === 'runs'));
-  const stateOf = (run) =>
-    run.state === 'success' && [...(runs.courses.get(run.id)?.values() ?? [])].includes('rejected')
-      ? 'rejected'
-      : run.state;
-  const among = $derived(runs.more ? ` of the newest ${runs.items.length}` : '');
-  const failed = $derived(runs.dates.filter((d) => d.run.state === 'failed').length);
+  $effect(() => {
+    if (plan && shown === 'runs') runs.detail(plan);
+  });
   const schedule = $derived(definition?.schedule && when(definition.schedule));
 </script>
 
@@ -85,7 +79,7 @@
         {#if schedule}<button onclick={() => backfill.ask(name)}>Backfill</button>{/if}
         <button class="main" onclick={() => start.ask(name)}><Play />Run</button>
         <Menu
-          label="Actions of the workflow"
+          label="Actions for the workflow"
           items={workflowActions(w, workflow.refresh, () => route.go('workflows'))}
         />
       {/if}
@@ -95,34 +89,15 @@
         <p class="facts">
           {#if w.paused}<span><span class="tag t-retry">Paused</span></span>{/if}
           {#if last}<a class="quiet" href={route.href('runs', last.id, { node: last.failed_node })}>
-              <State
-                state={stateOf(last)}
-                text="Last finished run{among}: {label(stateOf(last))} {times.ago(last.finished_at)}"
-              />
+              <State state={runState(last)} text="Last run: {label(runState(last))} {times.ago(last.finished_at)}" />
             </a>{/if}
-          {#if newest && newest !== last}
-            <a class="quiet" href={route.href('runs', newest.id)}>
-              <State state={stateOf(newest)} text="Last created run: {label(stateOf(newest))}" />
-            </a>
-          {/if}
-          {#if failed}<span>{failed} of {many(runs.dates.length, runs.more ? 'recent date' : 'date')} failed</span>{/if}
-          {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>
-              {schedule}
-            </a>{:else}<span>No schedule</span>{/if}
-          {#if w.next_fires?.length && !w.paused}<span title={w.next_fires.map(times.exact).join('\n')}>
-              next {times.ago(w.next_fires[0])}
-            </span>{/if}
-          {#if median}<span title="Median of the recent runs that succeeded and were not retried">
-              usually {span(median)}
-            </span>{/if}
-          <a class="quiet" href={route.href('workflows', name, { view: 'graph' })}>{many(w.task_count, 'step')}</a>
+          {#if schedule}<a class="quiet" href={route.href('workflows', name, { view: 'schedule' })}>{schedule}</a>{/if}
           {#if w.running}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'running' })}>
               {w.running} running
             </a>{/if}
           {#if w.queued}<a class="quiet" href={route.href('runs', '', { workflow: name, run: 'queued' })}>
               {w.queued} queued
             </a>{/if}
-          {#if w.module}<span>from module <a href={route.href('code', w.module)}>{w.module}</a></span>{/if}
         </p>
       {/if}
       <Tabs label="Views" tabs={views} current={shown} />
@@ -138,7 +113,7 @@
       {:else if shown === 'source'}
         <Source name={w.module} find={name} />
       {:else if shown === 'definition'}
-        <Definition workflow={w} ondone={workflow.refresh} />
+        <Definition workflow={w} />
       {:else}
         <ScheduleTab workflow={w} ondone={workflow.refresh} />
       {/if}

@@ -17,7 +17,7 @@ async function steer(w, action, done) {
   };
   try {
     await post(action);
-    toasts.show(action === 'pause' ? `Paused ${w.name}. Running runs continue.` : `Resumed ${w.name}`, {
+    toasts.show(action === 'pause' ? `Paused ${w.name}. Active runs will continue.` : `Resumed ${w.name}`, {
       undo: () => post(action === 'pause' ? 'resume' : 'pause'),
     });
   } catch (fault) {
@@ -29,7 +29,7 @@ function remove(w, done) {
   ask({
     title: `Delete ${w.name}?`,
     text: 'This deletes all versions of the workflow, and its schedule. Finished runs are kept until they expire.',
-    command: `windrow workflow remove ${w.name}`,
+    command: `windrow workflow delete ${w.name}`,
     action: 'Delete',
     danger: true,
     run: async () => {

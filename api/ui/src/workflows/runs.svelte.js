@@ -4,7 +4,7 @@ import { runEnded } from '../base/states.js';
 import { changes } from '../base/stream.svelte.js';
 import { inZone } from '../base/times.svelte.js';
 import { courseOf } from './course.js';
-import { byDate, lastEnded } from './dates.js';
+import { byDate } from './dates.js';
 
 // Number of runs on a page.
 const PAGE = 40;
@@ -34,7 +34,7 @@ export class Runs {
   more = $state(false);
   #want = PAGE;
   #approvals; // names of steps, once the states of the nodes are wanted
-  #all = false;
+
   #changed = new Set();
   #abort = new AbortController();
 
@@ -65,9 +65,8 @@ export class Runs {
 
   touch = paced(() => this.#read());
 
-  /** detail also reads the states of the nodes, from now on: for the last created and finished runs, or for all dates. */
-  detail(plan, all) {
-    this.#all ||= all;
+  /** detail also reads the states of the steps, from now on. */
+  detail(plan) {
     this.#approvals = [...plan.nodes.values()].filter((n) => n.kind === 'approve').map((n) => n.name);
     this.touch();
   }
@@ -88,7 +87,8 @@ export class Runs {
       for (let i = 0; i < TRIES && items.length < this.#want && (cursor || !i); i++) {
         const page = await client.get(
           'runs',
-          { workflow: this.workflow, limit: Math.min(this.#want - items.length, 1000), cursor },
+          // With modules, each run also lists its rejected approvals.
+          { workflow: this.workflow, modules: true, limit: Math.min(this.#want - items.length, 1000), cursor },
           signal,
         );
         items.push(...page.items);
@@ -103,10 +103,11 @@ export class Runs {
       this.more = Boolean(cursor);
       this.fault = '';
       this.loading = false;
-      const wanted = new Set(
-        [...(this.#all ? this.dates.map((d) => d.run) : []), lastEnded(items), items[0]].filter(Boolean),
-      );
-      if (this.#approvals) await this.#nodes([...wanted], signal);
+      if (this.#approvals)
+        await this.#nodes(
+          this.dates.map((d) => d.run),
+          signal,
+        );
     } catch (f) {
       if (!signal.aborted) this.fault = f.message;
     }

@@ -55,8 +55,8 @@ def remind() -> None:
 
 @workflow
 def payments():
-    collect.map(due_customers())
-    spreadsheet().set(outlets=["invoices"])
+    book = spreadsheet().set(outlets=["invoices"])
+    collect.map(due_customers().after(book))
 
 
 @workflow

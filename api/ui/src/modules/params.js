@@ -42,3 +42,14 @@ export function byVersion(tasks) {
   for (const v of all.values()) v.usual = median(v.times);
   return all;
 }
+
+/** tasksOf lists the tasks of modules as {name, description, task, module}, with their full names. */
+export const tasksOf = (modules) =>
+  modules.flatMap((module) =>
+    (module.tasks ?? []).map((task) => ({
+      name: task.full_name ? task.name : `${module.name}.${task.name}`,
+      description: task.description,
+      task,
+      module,
+    })),
+  );

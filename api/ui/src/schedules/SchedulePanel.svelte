@@ -27,9 +27,7 @@
   $effect(() => runs.start());
   const own = $derived((runs.data?.items ?? []).filter((r) => r.schedule === schedule.name).slice(0, SHOWN));
   const none = $derived(
-    runs.data?.next_cursor
-      ? 'None among the newest runs. Older ones were not searched.'
-      : 'None is kept from the last seven days.',
+    runs.data?.next_cursor ? 'No recent runs found. Older runs were not searched.' : 'No runs in the last 7 days.',
   );
   const d = $derived(schedule.definition);
 </script>
@@ -37,7 +35,7 @@
 <Panel label="Schedule" title={schedule.name} subtitle={text} state={schedule.paused ? 'paused' : undefined} {onclose}>
   {#snippet actions()}
     <button class="small" onclick={() => trigger(schedule, ondone)}><Play size={14} />Run now</button>
-    <Menu label="Actions of the schedule" items={scheduleActions(schedule, ondone, onedit)} />
+    <Menu label="Actions for the schedule" items={scheduleActions(schedule, ondone, onedit)} />
   {/snippet}
   {#if schedule.last_error}<p class="fault" role="alert">The last run could not start: {schedule.last_error}</p>{/if}
   <dl class="facts">
@@ -51,19 +49,19 @@
     </dd>
     <dt>Runs</dt>
     <dd>
-      {count(schedule.fired)} started{#if schedule.skipped}, {count(schedule.skipped)} skipped because an earlier one was
-        running{/if}{#if schedule.missed}, {count(schedule.missed)} missed while the cluster was down{/if}{#if schedule.failed},
+      {count(schedule.fired)} started{#if schedule.skipped}, {count(schedule.skipped)} skipped because the previous run was
+        still running{/if}{#if schedule.missed}, {count(schedule.missed)} missed while the cluster was down{/if}{#if schedule.failed},
         {count(schedule.failed)} could not start{/if}
     </dd>
   </dl>
-  <Section title="Next times">
+  <Section title="Upcoming runs">
     <ol>
       {#each schedule.paused ? [] : (schedule.next_fires ?? []) as t (t)}<li>
           <span>{times.date(t)}</span><span class="soft"><Time at={t} /></span>
-        </li>{:else}<li class="soft">{schedule.paused ? 'It is paused.' : 'No further time is known.'}</li>{/each}
+        </li>{:else}<li class="soft">{schedule.paused ? 'The schedule is paused.' : 'No upcoming runs.'}</li>{/each}
     </ol>
   </Section>
-  <Section title="Last runs">
+  <Section title="Recent runs">
     <ol>
       {#each own as r (r.id)}
         <li>

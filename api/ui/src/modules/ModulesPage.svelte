@@ -35,7 +35,7 @@
   const GROUPS = 200; // the server merges further ones
 
   function done(name) {
-    if (name) route.go('code', name);
+    if (name) route.go('modules', name);
     modules.refresh();
     page?.touch();
   }
@@ -48,7 +48,7 @@
       onupload={() => upload.ask(route.id)}
     />{/key}
 {:else}
-  <Page title="Code">
+  <Page title="Modules">
     {#snippet actions()}<button class="main" onclick={() => upload.ask()}><UploadIcon />Upload</button>{/snippet}
     {#if modules.fault}<p class="fault" role="alert">{modules.fault}</p>{/if}
     {#if modules.data?.length}
@@ -67,7 +67,7 @@
             {@const failed = sum(m, 'failure')}
             <tr>
               <td class="name">
-                <a class="quiet" href={route.href('code', m.name)}>{m.name}</a>{#if m.import_errors?.length}<span
+                <a class="quiet" href={route.href('modules', m.name)}>{m.name}</a>{#if m.import_errors?.length}<span
                     class="tag t-failure"
                   >
                     {many(m.import_errors.length, 'import error')}
@@ -98,12 +98,7 @@
           {/each}
         </tbody>
       </table>
-      <p class="soft small">
-        {times.label}: tasks of all versions, including failures that were retried since.{stats.data?.groups.length >=
-        GROUPS
-          ? ' Tasks with rare names are not counted.'
-          : ''}
-      </p>
+      {#if stats.data?.groups.length >= GROUPS}<p class="soft small">The counts leave out rarely used tasks.</p>{/if}
       <p class="soft small">Drop a .py, .js or .wasm file on this page to upload it.</p>
     {:else if modules.data}
       <Empty

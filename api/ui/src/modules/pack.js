@@ -25,7 +25,7 @@ export async function pack(file) {
   const entry = language === 'python' ? nameOf(file) : name;
   const parts = [
     ...entryOf('app/windrow.json', text.encode(JSON.stringify({ language, entry }))),
-    ...entryOf(`app/${name}`, text.encode(source)),
+    ...entryOf(`app/${name}`, new Uint8Array(await file.arrayBuffer())),
     new Uint8Array(2 * BLOCK),
   ];
   const body = await new Response(new Blob(parts).stream().pipeThrough(new CompressionStream('gzip'))).blob();

@@ -18,7 +18,7 @@
 
 <div class="split">
   <div class="view">
-    <Page title="Capacity">
+    <Page title="Queues and workers">
       {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
       {#if capacity.workers.data && capacity.queues.data}
         <dl>
@@ -53,7 +53,7 @@
         {queue}
         flow={capacity.flows.get(queue.name)}
         ondone={() => capacity.queues.touch()}
-        onclose={() => route.go('capacity')}
+        onclose={() => route.go('queues')}
       />{/key}
   {/if}
 </div>

@@ -1,5 +1,7 @@
 // When a schedule is due, as texts for a form.
 
+import { quote } from '../base/shell.js';
+
 /** CLOCKS lists common cron expressions. */
 export const CLOCKS = [
   ['Every hour', '0 * * * *'],
@@ -9,43 +11,49 @@ export const CLOCKS = [
   ['First of the month', '0 3 1 * *'],
 ];
 
-const SIMPLE = ['cron', 'every', 'timezone', 'overlap', 'jitter', 'start', 'end'];
 // These fields say what runs, not when.
 const WHAT = ['task', 'input', 'args', 'kwargs', 'canvas', 'workflow', 'params'];
 
 /**
- * textsOf returns the fields of the form for a definition: {kind, cron, every,
- * timezone, overlap, jitter, rest}. rest holds everything that has no field.
+ * textsOf returns the form's fields for a definition: {kind, cron, every, timezone,
+ * overlap, original}. original is the part of the definition that says when it runs.
  */
 export function textsOf(definition = {}) {
   const d = typeof definition === 'string' ? { cron: definition } : definition;
-  const rest = Object.fromEntries(Object.entries(d).filter(([k]) => !SIMPLE.includes(k) && !WHAT.includes(k)));
   return {
     kind: d.every ? 'every' : d.cron || !Object.keys(d).length ? 'cron' : 'other',
     cron: d.cron ?? '',
     every: d.every ? String(d.every.rawJSON ?? d.every) : '',
     timezone: d.timezone ?? '',
     overlap: d.overlap ?? '',
-    jitter: d.jitter ? String(d.jitter.rawJSON ?? d.jitter) : '',
-    start: d.start,
-    end: d.end,
-    rest,
+    original: Object.fromEntries(Object.entries(d).filter(([name]) => !WHAT.includes(name))),
   };
 }
 
-/** definitionOf returns the definition for the fields of the form. */
-export function definitionOf({ kind, cron, every, timezone, overlap, jitter, start, end, rest }) {
-  const clock = kind === 'cron' ? { cron } : kind === 'every' ? { every } : {};
-  const all = { ...rest, ...clock, timezone, overlap, jitter, start, end };
-  return Object.fromEntries(Object.entries(all).filter(([, v]) => v !== undefined && v !== ''));
+/** definitionOf returns the original definition with the fields that the user has edited. */
+export function definitionOf(texts) {
+  const before = textsOf(texts.original);
+  const definition = { ...texts.original };
+  const wanted = {
+    cron: texts.kind === 'cron' ? texts.cron : '',
+    every: texts.kind === 'every' ? texts.every : '',
+    timezone: texts.timezone,
+    overlap: texts.overlap,
+  };
+  for (const [name, text] of Object.entries(wanted)) {
+    if (text === before[name]) continue;
+    if (text) definition[name] = text;
+    else delete definition[name];
+  }
+  return definition;
 }
 
 /** callOf returns the fields of a definition that say what runs. */
 export const callOf = (d) => Object.fromEntries(Object.entries(d).filter(([k]) => WHAT.includes(k)));
 
-/** flagsOf returns the flags of windrow schedule put for a definition. */
+/** flagsOf returns the flags of windrow schedule set for a definition. */
 export const flagsOf = (d) =>
   ['cron', 'every', 'timezone', 'overlap', 'jitter']
     .filter((k) => d[k])
-    .map((k) => `--${k} ${/^[\w./-]+$/.test(d[k]) ? d[k] : `'${d[k]}'`}`)
+    .map((k) => `--${k} ${quote(String(d[k]))}`)
     .join(' ');

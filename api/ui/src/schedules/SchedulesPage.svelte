@@ -63,7 +63,7 @@
 
 <div class="split">
   <div class="view">
-    <Page title="Calendar">
+    <Page title="Schedules">
       {#snippet actions()}<button class="main" onclick={() => dialog.ask()}><Plus />New schedule</button>{/snippet}
       {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
       {#if sorted.length}
@@ -76,20 +76,18 @@
           ondone={schedules.refresh}
           onedit={(s) => dialog.ask(s)}
         />
-        {#if runs.data?.partial}<p class="soft">
-            There are too many runs in these 24 hours, so the older ones are missing here.
-          </p>{/if}
+        {#if runs.data?.partial}<p class="soft">There were too many runs in the last 24 hours to show them all.</p>{/if}
         {#if delayed.data?.next_cursor}<p class="soft">
-            Delayed tasks and retries are counted only among the newest waiting tasks.
+            The counts of delayed tasks and retries cover only the newest waiting tasks.
           </p>{/if}
       {:else if schedules.data}
-        <Empty icon={Icon} title="No schedules yet" text="A schedule starts a task or a workflow at certain times.">
+        <Empty icon={Icon} title="No schedules yet" text="A schedule starts a task or a workflow at set times.">
           <button class="main" onclick={() => dialog.ask()}><Plus />New schedule</button>
         </Empty>
       {:else if !schedules.fault}
         <Skeleton rows={8} />
       {/if}
-      <Section title="Last seven days"><Week /></Section>
+      <Section title="Last 7 days"><Week /></Section>
     </Page>
   </div>
   {#if chosen}
@@ -98,7 +96,7 @@
         text={when(chosen.definition)}
         ondone={schedules.refresh}
         onedit={() => dialog.ask(chosen)}
-        onclose={() => route.go('calendar')}
+        onclose={() => route.go('schedules')}
       />{/key}
   {/if}
 </div>

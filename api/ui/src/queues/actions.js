@@ -50,8 +50,8 @@ export function queueActions(queue, done) {
 function purge(queue, done) {
   ask({
     title: `Purge ${queue.name}?`,
-    text: `This revokes the ready tasks (now ${count(queue.pending)}), delayed tasks, retries and functions that have begun and wait, also in runs. Running tasks continue. You cannot undo this.`,
-    command: `windrow queue purge ${queue.name}`,
+    text: `This revokes every waiting task in the queue: ready tasks (currently ${count(queue.pending)}), delayed tasks, retries and paused durable functions, including steps of runs. Running tasks will continue. This can't be undone.`,
+    command: `windrow task revoke --queue ${queue.name} --state pending,retry`,
     action: 'Purge',
     danger: true,
     run: async () => {
@@ -95,7 +95,12 @@ export function workerActions(worker, done) {
           text: 'Drain',
           icon: Drain,
           run: () =>
-            act(`${url}/drain`, `${worker.id} accepts no new tasks and finishes those that run`, `${url}/resume`, done),
+            act(
+              `${url}/drain`,
+              `${worker.id} will finish its running tasks and accept no new ones`,
+              `${url}/resume`,
+              done,
+            ),
         },
   ];
 }

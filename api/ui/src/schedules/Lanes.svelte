@@ -77,11 +77,11 @@
       {@const { next, on } = timesOf(s, start, end)}
       <li class:paused={s.paused} aria-current={s.name === route.id ? 'true' : undefined}>
         <span class="name">
-          <a class="quiet cut" href={route.href('calendar', s.name)}>{s.name}</a>{#if s.paused}<span class="tag">
+          <a class="quiet cut" href={route.href('schedules', s.name)}>{s.name}</a>{#if s.paused}<span class="tag">
               Paused
             </span>{/if}{#if s.missed}<span
               class="tag t-retry"
-              title="Ticks that were missed while the cluster was down"
+              title="Runs that were missed while the cluster was down"
             >
               {count(s.missed)} missed
             </span>{/if}{#if s.last_error}<span class="tag t-failure" title={s.last_error}>Cannot start</span>{/if}
@@ -96,12 +96,12 @@
               style:width="max(7px, {percent(m.to - m.at)})"
             ></i>{/each}
           {#each next as n (n.time)}<i class="next" title={times.at(n.time)} style:left={percent(n.at)}></i>{/each}
-          {#if on}<i class="on" title="and so on" style:left="calc({percent(next.at(-1).at)} + 9px)"></i>{/if}
+          {#if on}<i class="on" title="More runs follow" style:left="calc({percent(next.at(-1).at)} + 9px)"></i>{/if}
         </span>
         <span class="soon soft">
           {#if s.next_fires?.length && !s.paused}<Time at={s.next_fires[0]} />{:else}–{/if}
         </span>
-        <Menu label="Actions of {s.name}" items={scheduleActions(s, ondone, onedit)} />
+        <Menu label="Actions for {s.name}" items={scheduleActions(s, ondone, onedit)} />
       </li>
     {/each}
     {#each Object.entries(heaps) as [name, list] (name)}

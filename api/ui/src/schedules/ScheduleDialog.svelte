@@ -3,7 +3,9 @@
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
   import Form from '../base/Form.svelte';
+  import { quote } from '../base/shell.js';
   import { toasts } from '../base/toasts.svelte.js';
+  import { tasksOf } from '../modules/params.js';
   import { callOf, definitionOf, flagsOf, textsOf } from './clock.js';
   import ClockForm from './ClockForm.svelte';
   import NextTimes from './NextTimes.svelte';
@@ -27,34 +29,25 @@
   // A canvas has no form. It stays as it is.
   const canvas = $derived(old?.definition.canvas);
 
-  // The form cannot express every call, so a call stays as it is until somebody changes it.
+  // The call is unchanged until the user edits it. The form can't edit positional arguments.
   let changed = $state(false);
   const same = $derived(target && old?.definition[target.kind] === target.name);
   const args = $derived(same && old.definition.args?.length > 0);
   const kept = $derived(canvas || args || (same && !changed));
+  // The member of the definition that holds the form's value.
+  const member = $derived(target?.kind === 'workflow' ? 'params' : same && old.definition.kwargs ? 'kwargs' : 'input');
 
   export async function ask(schedule) {
     const d = schedule?.definition;
-    [old, name, texts, fault, input, open] = [
-      schedule,
-      schedule?.name ?? '',
-      textsOf(d ?? { cron: '0 2 * * *' }),
-      '',
-      d?.input ?? d?.params ?? d?.kwargs,
-      true,
-    ];
-    changed = false;
+    old = schedule;
+    name = schedule?.name ?? '';
+    texts = textsOf(d ?? { cron: '0 2 * * *' });
+    [fault, input, changed, open] = ['', undefined, false, true];
     what = d?.workflow ? `workflow ${d.workflow}` : d?.task ? `task ${d.task}` : '';
     const [modules, workflows] = await Promise.all(
       ['modules', 'workflows'].map((path) => client.all(path).catch(() => [])),
     );
-    const tasks = modules.flatMap((m) =>
-      (m.tasks ?? []).map((t) => ({
-        kind: 'task',
-        name: t.full_name ? t.name : `${m.name}.${t.name}`,
-        schema: t.params,
-      })),
-    );
+    const tasks = tasksOf(modules).map(({ name, task }) => ({ kind: 'task', name, schema: task.params }));
     targets = [...workflows.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({
       ...t,
       id: `${t.kind} ${t.name}`,
@@ -75,12 +68,23 @@
     );
   });
 
+  // A parameter that the schedule leaves out keeps following its default.
+  const initial = $derived.by(() => {
+    if (!same) return undefined;
+    const stored = old.definition[member];
+    return stored === undefined && schema?.properties ? {} : stored;
+  });
+
   function read() {
-    changed = true;
+    input = form?.value();
+    changed = input !== initial;
+  }
+
+  function typed() {
     try {
-      input = form?.value();
+      read();
     } catch {
-      // The text is not complete.
+      // The user is still typing.
     }
   }
 
@@ -88,14 +92,13 @@
     const clock = definitionOf(texts);
     if (kept) return { ...clock, ...callOf(old.definition) };
     if (!target) return clock;
-    const field = target.kind === 'workflow' ? 'params' : same && old.definition.kwargs ? 'kwargs' : 'input';
-    return { ...clock, [target.kind]: target.name, ...(input !== undefined && { [field]: input }) };
+    return { ...clock, [target.kind]: target.name, ...(input !== undefined && { [member]: input }) };
   });
   const ready = $derived((target || canvas) && (texts.kind === 'other' || definition.cron || definition.every));
   const command = $derived(
     target?.kind === 'task' && !old
-      ? `windrow schedule put ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input '${JSON.stringify(input).replaceAll("'", "'\\''")}'`}`
-      : 'windrow schedule apply schedules.json',
+      ? `windrow schedule set ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input ${quote(JSON.stringify(input))}`}`
+      : `windrow schedule set ${name || 'NAME'} --definition ${quote(JSON.stringify(definition))}`,
   );
 
   async function save(event) {
@@ -103,7 +106,7 @@
     busy = true;
     fault = '';
     try {
-      if (!kept) input = form?.value() ?? input;
+      if (form) read();
       const path = `schedules/${encodeURIComponent(name)}`;
       const before = old?.definition;
       const saved = await client.put(path, definition, old ? old.version : ABSENT);
@@ -136,7 +139,7 @@
     {#if !canvas}
       <label class="captioned">
         Starts
-        <select bind:value={what} onchange={() => ([input, changed] = [undefined, true])} required>
+        <select bind:value={what} onchange={() => ([input, changed] = [undefined, false])} required>
           <option value="" disabled>Choose a workflow or a task</option>
           {#each [['workflow', 'Workflows'], ['task', 'Tasks']] as [kind, title] (kind)}
             {#if targets.some((t) => t.kind === kind)}<optgroup label={title}>
@@ -146,11 +149,11 @@
         </select>
       </label>
       {#if args}
-        <p class="soft">The arguments stay as they are.</p>
+        <p class="soft">Positional arguments can't be edited here, and will be kept.</p>
       {:else if target && (target.kind === 'task' || schema?.properties)}
-        <fieldset oninput={read} onchange={read}>
+        <fieldset oninput={typed} onchange={typed}>
           <legend>{target.kind === 'task' ? 'Input' : 'Parameters'}</legend>
-          {#key `${what} ${Boolean(schema)}`}<Form bind:this={form} {schema} initial={input} label="Input" />{/key}
+          {#key `${what} ${Boolean(schema)}`}<Form bind:this={form} {schema} {initial} label="Input" />{/key}
         </fieldset>
       {/if}
     {/if}

@@ -52,7 +52,7 @@
           >{/each}</pre>
     {/key}
     {#if lines.length > SHOWN}<p class="soft">
-        These are the first {count(SHOWN)} of {count(lines.length)} lines.
+        Showing the first {count(SHOWN)} of {count(lines.length)} lines.
       </p>{/if}
   {:else}
     <p class="soft">This version has no text files.</p>

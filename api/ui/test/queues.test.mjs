@@ -1,23 +1,23 @@
-// Tests of Capacity.
+// Tests of Queues.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { looks, open } from './browser.mjs';
 import { startFixture } from './fixture.mjs';
 
-describe('Capacity', () => {
+describe('Queues', () => {
   let fixture;
   let view;
   before(async () => {
     fixture = await startFixture();
-    view = await open(fixture.origin, { path: '#/capacity', width: 1440, height: 900 });
+    view = await open(fixture.origin, { path: '#/queues', width: 1440, height: 900 });
   });
   after(() => fixture.close());
 
   const ready = (page) => page.getByRole('region', { name: 'Servers' }).getByText('Leader').waitFor();
 
   test('looks right in each mode', async () => {
-    await looks(fixture.origin, '#/capacity', 'capacity', ready);
-    await looks(fixture.origin, '#/capacity/reports', 'queue', (page) =>
+    await looks(fixture.origin, '#/queues', 'queues', ready);
+    await looks(fixture.origin, '#/queues/reports', 'queue', (page) =>
       page.getByRole('complementary', { name: 'Queue' }).getByText('reports.render').first().waitFor(),
     );
   });
@@ -37,7 +37,7 @@ describe('Capacity', () => {
   test('pauses a queue, with an undo', async () => {
     const { page } = view;
     const row = page.getByRole('row', { name: /^default/ });
-    await row.getByRole('button', { name: 'Actions of default' }).click();
+    await row.getByRole('button', { name: 'Actions for default' }).click();
     await page.getByRole('menuitem', { name: 'Pause' }).click();
     await row.getByText('Paused', { exact: true }).first().waitFor();
     await page.getByRole('button', { name: 'Undo' }).click();
@@ -57,7 +57,7 @@ describe('Capacity', () => {
     await page.getByText('Retried 2 dead letters').waitFor();
     await panel.getByLabel('Rate limit').fill('10/m');
     await panel.getByRole('button', { name: 'Save' }).click();
-    await page.getByText('reports starts at most 10/m').waitFor();
+    await page.getByText('reports is limited to 10/m').waitFor();
     assert.deepEqual(fixture.calls.at(-1).body, { rate_limit: '10/m' });
     assert.deepEqual(view.faults, []);
   });

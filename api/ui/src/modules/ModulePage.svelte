@@ -39,9 +39,9 @@
     {
       name: 'tasks',
       text: 'Tasks and versions',
-      href: route.href('code', name, { view: '', version: '', find: '', file: '' }),
+      href: route.href('modules', name, { view: '', version: '', find: '', file: '' }),
     },
-    { name: 'source', text: 'Source', href: route.href('code', name, { view: 'source' }) },
+    { name: 'source', text: 'Source', href: route.href('modules', name, { view: 'source' }) },
   ]);
   const full = (t) => (t.full_name ? t.name : `${name}.${t.name}`);
 
@@ -52,7 +52,7 @@
     };
     try {
       await post(action);
-      toasts.show(action === 'stop' ? `Stopped ${name}. Its tasks wait.` : `Resumed ${name}`, {
+      toasts.show(action === 'stop' ? `Stopped ${name}. Its tasks are on hold.` : `Resumed ${name}`, {
         undo: () => post(action === 'stop' ? 'resume' : 'stop'),
       });
     } catch (f) {
@@ -63,7 +63,7 @@
   const stop = () =>
     ask({
       title: `Stop ${name}?`,
-      text: 'Running tasks are stopped, and none start until you resume the module. New calls are refused. Waiting and stopped tasks are kept, except stopped ones with an early ack.',
+      text: 'This stops the running tasks and rejects new calls until you resume the module. Waiting and interrupted tasks run after that, except interrupted tasks that were acknowledged early.',
       command: `windrow module stop ${name}`,
       action: 'Stop',
       run: () => steer('stop'),
@@ -72,19 +72,19 @@
   const remove = () =>
     ask({
       title: `Delete ${name}?`,
-      text: 'This deletes all versions of the module with its workflows and schedules. You cannot undo this.',
+      text: "This deletes all versions of the module with its workflows and schedules. This can't be undone.",
       preview: () => [
         ...m.tasks.map((t) => `Task ${full(t)}`),
         ...(m.workflows ?? []).map((w) => `Workflow ${w.name}`),
         ...(m.schedules ?? []).map((s) => `Schedule ${s.name}`),
       ],
-      command: `windrow module remove ${name}`,
+      command: `windrow module delete ${name}`,
       action: 'Delete',
       danger: true,
       run: async () => {
         await client.remove(path);
         toasts.show(`Deleted ${name}`);
-        route.go('code');
+        route.go('modules');
       },
     });
 
@@ -100,13 +100,13 @@
 
 <Page
   title={name}
-  up={{ text: 'Code', href: route.href('code') }}
+  up={{ text: 'Modules', href: route.href('modules') }}
   text={m &&
     [`Version ${m.version}`, languageOf(m), bytes(m.size), m.in_use_by && 'in use'].filter(Boolean).join(' · ')}
 >
   {#snippet actions()}
     <button onclick={onupload}><UploadIcon />Upload a new version</button>
-    {#if m}<Menu label="Actions of the module" items={menu} />{/if}
+    {#if m}<Menu label="Actions for the module" items={menu} />{/if}
   {/snippet}
   {#if live.fault}<p class="fault" role="alert">{live.fault}</p>{/if}
   {#if m?.kind === 'script'}<Tabs label="Views" {tabs} current={source ? 'source' : 'tasks'} />{/if}
@@ -114,7 +114,9 @@
     <Source {name} version={Number(route.query.version) || m.version} find={route.query.find} />
   {:else if m}
     {#if m.stopped}<Notice tone="retry">
-        This module is stopped. Its tasks wait. <button class="small" onclick={() => steer('resume')}>Resume</button>
+        This module is stopped. Its tasks are on hold. <button class="small" onclick={() => steer('resume')}>
+          Resume
+        </button>
       </Notice>{/if}
     <ImportErrors module={m} open />
     {#if m.warnings?.length}
@@ -138,7 +140,7 @@
                   </span>{:else}<span>{t.params ? 'No parameters' : 'Any input'}</span>{/each}
               </p>
             </div>
-            <button aria-label="Run {full(t)}" onclick={() => run.ask(full(t), t)}><Play />Run</button>
+            <button aria-label="Run {full(t)}" onclick={() => run.ask(full(t), t, m)}><Play />Run</button>
           </li>
         {/each}
       </ul>
@@ -151,7 +153,7 @@
               {w.name}
             </a>{/each}{#each m.schedules ?? [] as s (s.name)}<a
               class="button small"
-              href={route.href('calendar', s.name)}
+              href={route.href('schedules', s.name)}
             >
               {s.name}
             </a>{/each}
@@ -162,7 +164,7 @@
     <Skeleton rows={8} />
   {/if}
 </Page>
-<RunTask bind:this={run} isCommand={m?.kind === 'command'} />
+<RunTask bind:this={run} />
 
 <style>
   .warnings {

@@ -7,10 +7,10 @@
 
   const ZONES = Intl.supportedValuesOf?.('timeZone') ?? [];
   const OVERLAPS = {
-    '': 'Start another one',
-    skip: 'Skip the new one',
-    buffer: 'Wait for the earlier one',
-    cancel: 'Cancel the earlier one',
+    '': 'Start the new run anyway',
+    skip: 'Skip the new run',
+    buffer: 'Wait for the previous run',
+    cancel: 'Cancel the previous run',
   };
 </script>
 
@@ -19,8 +19,8 @@
     <label for="{own}-kind">Repeat</label>
     <div class="pair">
       <select id="{own}-kind" bind:value={texts.kind}>
-        <option value="cron">At certain times</option>
-        <option value="every">In equal intervals</option>
+        <option value="cron">Cron schedule</option>
+        <option value="every">Fixed interval</option>
         {#if texts.kind === 'other'}<option value="other">As defined in code</option>{/if}
       </select>
       {#if texts.kind === 'cron'}
@@ -34,14 +34,7 @@
           autocomplete="off"
         />
       {:else if texts.kind === 'every'}
-        <input
-          aria-label="Interval"
-          placeholder="15m"
-          bind:value={texts.every}
-          required
-          pattern="[0-9.]+(ms|s|m|h|d)?([0-9.]+(s|m|h))*"
-          autocomplete="off"
-        />
+        <input aria-label="Interval" placeholder="15m" bind:value={texts.every} required autocomplete="off" />
       {/if}
     </div>
     {#if texts.kind === 'cron'}
@@ -74,7 +67,7 @@
     </div>
   {/if}
   <div class="field">
-    <label for="{own}-overlap">If the earlier run is still running</label>
+    <label for="{own}-overlap">If the previous run is still running</label>
     <select id="{own}-overlap" bind:value={texts.overlap}>
       {#each Object.entries(OVERLAPS) as [value, text] (value)}<option {value}>{text}</option>{/each}
     </select>

@@ -25,7 +25,7 @@
       <thead>
         <tr>
           <th>Worker</th><th>State</th><th>Slots</th><th>Machine CPU</th><th>Machine memory</th><th class="spare">
-            Serves
+            Queues
           </th><th class="menu-cell"><span class="unseen">Actions</span></th>
         </tr>
       </thead>
@@ -65,9 +65,9 @@
                 />{:else}–{/if}
             </td>
             <td data-label="Memory">{w.memory_bytes ? bytes(w.memory_bytes) : '–'}</td>
-            <td data-label="Serves" class="soft spare">{w.queues?.length ? w.queues.join(', ') : 'all queues'}</td>
+            <td data-label="Queues" class="soft spare">{w.queues?.length ? w.queues.join(', ') : 'all queues'}</td>
             <td class="menu-cell">
-              <Menu label="Actions of {w.id}" items={workerActions(w, () => capacity.workers.touch())} />
+              <Menu label="Actions for {w.id}" items={workerActions(w, () => capacity.workers.touch())} />
             </td>
           </tr>
         {/each}

@@ -45,7 +45,7 @@
           {@const empty = clears(q, flow)}
           <tr aria-current={route.id === q.name ? 'true' : undefined}>
             <td>
-              <a class="quiet name" href={route.href('capacity', q.name)}>{q.name}</a>{#if q.paused}<span
+              <a class="quiet name" href={route.href('queues', q.name)}>{q.name}</a>{#if q.paused}<span
                   class="tag t-retry"
                 >
                   Paused
@@ -69,15 +69,15 @@
             </td>
             <td class="n" class:warn={empty === 'Growing'} data-label="Trend">{empty || '–'}</td>
             <td class="n" data-label="Dead letters">
-              {#if q.dead}<a class="dead" href={route.href('capacity', q.name)}>{count(q.dead)}</a>{:else}–{/if}
+              {#if q.dead}<a class="dead" href={route.href('queues', q.name)}>{count(q.dead)}</a>{:else}–{/if}
             </td>
-            <td class="menu-cell"><Menu label="Actions of {q.name}" items={queueActions(q, done)} /></td>
+            <td class="menu-cell"><Menu label="Actions for {q.name}" items={queueActions(q, done)} /></td>
           </tr>
         {/each}
       </tbody>
     </table>
   {:else if queues}
-    <Empty icon={Inbox} title="No queues yet" text="The first task creates its queue." />
+    <Empty icon={Inbox} title="No queues yet" text="A queue is created when you submit the first task to it." />
   {:else if !capacity.queues.fault}
     <Skeleton rows={4} />
   {/if}

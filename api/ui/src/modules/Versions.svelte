@@ -40,8 +40,8 @@
   const remove = (v) =>
     ask({
       title: `Delete version ${v} of ${name}?`,
-      text: 'New tasks use the newest remaining version. You cannot undo this.',
-      command: `windrow module remove ${name} --version ${v}`,
+      text: "New tasks use the newest remaining version. This can't be undone.",
+      command: `windrow module delete ${name} --version ${v}`,
       action: 'Delete',
       danger: true,
       run: async () => {
@@ -54,7 +54,7 @@
   const rollBack = (v) =>
     ask({
       title: `Roll ${name} back to version ${v}?`,
-      text: 'Its code, workflows and schedules become a new, current version. Runs that have started keep their code.',
+      text: 'This creates a new version with the old code, workflows and schedules. Active runs keep the version they started with.',
       command: `windrow rollback ${name} --to ${v}`,
       action: 'Roll back',
       run: async () => {
@@ -66,9 +66,9 @@
 
   const menu = (v) => [
     module.kind === 'script' && {
-      text: 'Show the source',
+      text: 'View source',
       icon: Code,
-      href: route.href('code', name, { view: 'source', version: v }),
+      href: route.href('modules', name, { view: 'source', version: v }),
     },
     v !== module.version && { text: 'Roll back to this version', icon: Undo, run: () => rollBack(v) },
     versions.length > 1 && { text: 'Delete', icon: Trash, danger: true, run: () => remove(v) },
@@ -82,7 +82,7 @@
         <th>Version</th><th>Change</th><th>Uploaded</th><th class="n">Finished tasks</th><th class="n">Failed</th><th
           class="n"
         >
-          Median last attempt
+          Median duration
         </th><th class="menu-cell"><span class="unseen">Actions</span></th>
       </tr>
     </thead>
@@ -109,16 +109,15 @@
           </td>
           <td class="n" data-label="Finished tasks">{r ? count(r.ended) : '–'}</td>
           <td class="n" class:bad={r?.failed} data-label="Failed">{r?.failed ? failed(r) : '–'}</td>
-          <td class="n" data-label="Median last attempt">{r ? span(r.usual) : '–'}</td>
-          <td class="menu-cell"><Menu label="Actions of version {v.version}" items={menu(v.version)} /></td>
+          <td class="n" data-label="Median duration">{r ? span(r.usual) : '–'}</td>
+          <td class="menu-cell"><Menu label="Actions for version {v.version}" items={menu(v.version)} /></td>
         </tr>
       {/each}
     </tbody>
   </table>
   <p class="soft small">
-    {#if versions.length < module.versions?.length}These are the newest {versions.length} versions.{/if}
-    Counted from {tasks.data?.next_cursor ? `the newest ${count(tasks.data.items.length)}` : 'all'} stored tasks that succeeded
-    or failed.
+    {#if versions.length < module.versions?.length}Showing the newest {versions.length} versions.{/if}
+    {#if tasks.data?.next_cursor}The counts cover the newest {count(tasks.data.items.length)} finished tasks.{/if}
   </p>
 </Section>
 

@@ -10,7 +10,7 @@
   import { callOf, commandOf, emptyFields } from './call.js';
 
   // Runs a task with the input and the files of a form, and opens it.
-  let { isCommand = false } = $props();
+  let isCommand = $state(false);
 
   let name = $state('');
   let task = $state.raw();
@@ -22,8 +22,9 @@
   let busy = $state(false);
   let upload; // aborts the request
 
-  /** ask shows the form. name is the task's full name, task its declaration in the module. */
-  export function ask(full, declared) {
+  /** ask shows the form. name is the task's full name, declared its entry in module.tasks. */
+  export function ask(full, declared, module) {
+    isCommand = module.kind === 'command';
     [name, task, fields, files, fault] = [full, declared, emptyFields(), [], ''];
   }
 
@@ -95,7 +96,7 @@
       <summary>Options</summary>
       <div class="dialog-form options">
         {@render line('Queue', 'queue', "the task's default")}
-        {@render line('Memory limit', 'memory', 'such as 1GiB; files count, too')}
+        {@render line('Memory limit', 'memory', 'such as 1GiB, including files')}
         {#if isCommand}
           {@render line('Environment', 'env', 'NAME=VALUE OTHER=VALUE')}
           {@render line('Exit codes that mean success', 'exitCodes', '0')}

@@ -32,7 +32,7 @@ async function steer(s, action, done) {
   };
   try {
     await post(action);
-    toasts.show(action === 'pause' ? `Paused ${s.name}. Running runs continue.` : `Resumed ${s.name}`, {
+    toasts.show(action === 'pause' ? `Paused ${s.name}. Active runs will continue.` : `Resumed ${s.name}`, {
       undo: () => post(action === 'pause' ? 'resume' : 'pause'),
     });
   } catch (fault) {
@@ -43,8 +43,8 @@ async function steer(s, action, done) {
 const remove = (s, done) =>
   ask({
     title: `Delete the schedule ${s.name}?`,
-    text: 'It starts nothing any more. Its unfinished runs continue.',
-    command: `windrow schedule remove ${s.name}`,
+    text: 'It will start no more runs. Active runs will continue.',
+    command: `windrow schedule delete ${s.name}`,
     action: 'Delete',
     danger: true,
     run: async () => {

@@ -34,8 +34,8 @@
   });
 </script>
 
-<section aria-label="Next times">
-  <h3>Next times</h3>
+<section aria-label="Upcoming runs">
+  <h3>Upcoming runs</h3>
   {#if fault}
     <p class="fault" role="alert">{fault}</p>
   {:else if next}
@@ -43,7 +43,7 @@
       {#each next as t (t)}<li><span>{times.date(t)}</span><span class="soft">{times.ago(t)}</span></li>{:else}<li
           class="soft"
         >
-          No further time is known.
+          No upcoming runs.
         </li>{/each}
     </ol>
   {:else}

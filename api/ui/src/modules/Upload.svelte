@@ -127,7 +127,7 @@
     </label>
     {#if packed}<p class="soft">
         {packed.language}. {known
-          ? 'This file replaces all code, workflows and schedules of the module. Waiting tasks keep their version.'
+          ? "This file replaces the module's code, workflows and schedules. Waiting tasks keep their version."
           : 'This creates a new module.'}
       </p>{/if}
     {#if fault}<pre class="fault" role="alert">{fault}</pre>{/if}

@@ -28,7 +28,7 @@
     fault = '';
     try {
       await client.put(path, { rate_limit: text });
-      toasts.show(text ? `${queue.name} starts at most ${text}` : `${queue.name} has no rate limit`);
+      toasts.show(text ? `${queue.name} is limited to ${text}` : `${queue.name} has no rate limit`);
       ondone();
     } catch (f) {
       fault = f.message;
@@ -46,14 +46,14 @@
   label="Queue"
   title={queue.name}
   subtitle="{many(queue.pending, 'task')} ready, {queue.running} running{queue.oldest_seconds
-    ? `, the oldest waits for ${span(queue.oldest_seconds * 1000)}`
+    ? `, the oldest has waited ${span(queue.oldest_seconds * 1000)}`
     : ''}"
   state={queue.paused ? 'paused' : undefined}
   {onclose}
 >
   {#snippet actions()}
     <a class="button small" href={route.href('tasks', '', { queue: queue.name })}>Show tasks</a>
-    <Menu label="Actions of the queue" items={queueActions(queue, ondone)} />
+    <Menu label="Actions for the queue" items={queueActions(queue, ondone)} />
   {/snippet}
   {#if flow}
     <Chart
@@ -73,8 +73,7 @@
         id="rate"
         name="rate"
         value={queue.rate_limit ?? ''}
-        placeholder="none, such as 60/m"
-        pattern="[0-9]+/[smh]"
+        placeholder="No limit. Example: 60/m"
         autocomplete="off"
       />
       <button disabled={busy}>Save</button>
@@ -102,7 +101,7 @@
         <li class="soft">{dead.fault || (dead.data ? 'This queue has no dead letters.' : 'Loading …')}</li>
       {/each}
     </ul>
-    {#if dead.data?.next_cursor}<p class="soft small">These are the newest {dead.data.items.length}.</p>{/if}
+    {#if dead.data?.next_cursor}<p class="soft small">Showing the newest {dead.data.items.length}.</p>{/if}
   </Section>
 </Panel>
 
