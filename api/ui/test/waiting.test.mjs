@@ -42,7 +42,7 @@ test('A durable function shows its line, receives a signal and cleans up', async
 
   const { page } = await open(node.origin, { path: `#/tasks/${id}`, height: 1400 });
   const shown = page.getByRole('region', { name: 'Function' });
-  await shown.getByText(/version 1, uploaded (now|\d+ \w+ ago)\.\s+The newest is version 2/).waitFor();
+  await shown.getByText(/version 1, uploaded ((just )?now|\d+ \w+ ago)\.\s+The newest is version 2/).waitFor();
   await shown.getByRole('button', { name: 'Show line and variables' }).click();
   await shown.getByText('shop.py:9 in order').waitFor();
   await shown.getByText('4711').waitFor();

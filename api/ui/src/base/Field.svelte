@@ -49,6 +49,7 @@
     <textarea
       {...control}
       class:mono={field.kind === 'json'}
+      class:long={field.long}
       class:secret={field.secret}
       rows={Math.min(10, Math.max(lines, field.long ? 3 : 1))}
       placeholder={HINTS[field.kind]}
@@ -86,7 +87,12 @@
     font-weight: 500;
   }
   textarea {
-    resize: vertical;
+    field-sizing: content;
+    max-height: 40dvh;
+    resize: none;
+  }
+  .long {
+    min-height: 74px;
   }
   .secret {
     -webkit-text-security: disc;

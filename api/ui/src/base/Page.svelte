@@ -47,7 +47,7 @@
     gap: var(--gap-3) var(--gap-4);
   }
   header > :first-child {
-    flex: 1 1 240px;
+    flex: 1 1 160px;
     min-width: 0;
   }
   h1 {

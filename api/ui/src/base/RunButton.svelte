@@ -31,7 +31,7 @@
     <Skeleton rows={4} />
   {:then all}
     {@const found = (all ?? []).filter((choice) => choice.name.toLowerCase().includes(search.toLowerCase()))}
-    <div class="buttons"><SearchField label="Search by name" onsearch={(text) => (search = text)} /></div>
+    <div class="search"><SearchField label="Search by name" onsearch={(text) => (search = text)} /></div>
     <ul>
       {#each found.slice(0, SHOWN) as choice (choice.name)}
         <li>
@@ -52,6 +52,9 @@
 </Dialog>
 
 <style>
+  .search {
+    display: grid;
+  }
   ul {
     max-height: 50dvh;
     margin: 0;

@@ -106,7 +106,7 @@ class Times {
   ago = (time) => {
     const ms = new Date(time).getTime() - Math.max(this.now, Date.now());
     const size = distance(Math.abs(ms));
-    if (!size) return 'now';
+    if (!size) return ms < 0 ? 'just now' : 'now';
     return ms < 0 ? `${size} ago` : `in ${size}`;
   };
 }

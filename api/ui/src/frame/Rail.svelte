@@ -162,6 +162,11 @@
       font-weight: 500;
       color: var(--soft);
     }
+    .more {
+      display: flex;
+      flex: 1;
+      max-width: 96px;
+    }
     .place[aria-current] {
       background: none;
       color: var(--ink);

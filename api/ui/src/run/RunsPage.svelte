@@ -109,13 +109,13 @@
                     {origin(r)}
                   </span>{/if}{#if r.cleared}<span class="tag">retried</span>{/if}
               </td>
-              <td data-label="State"><State state={runState(r)} /></td>
-              <td class="soft" data-label="Date">{r.logical_date ? times.runDate(r) : ''}</td>
-              <td class="n soft" data-label="Duration">{r.state === 'queued' ? '' : span(took(r, times.now))}</td>
+              <td><State state={runState(r)} /></td>
+              <td class="soft date">{r.logical_date ? times.runDate(r) : ''}</td>
+              <td class="n soft duration">{r.state === 'queued' ? '' : span(took(r, times.now))}</td>
               <td class="reason" class:rejected={!r.error} data-label="Reason">
                 <span class="cut" title={reason(r)}>{reason(r)}</span>
               </td>
-              <td class="soft" data-label="Created"><Time at={r.created_at} /></td>
+              <td class="soft"><Time at={r.created_at} /></td>
             </tr>
           {/each}
         </tbody>
@@ -168,8 +168,13 @@
   .reason span {
     display: block;
   }
-  @media (max-width: 720px) {
+  @container place (max-width: 640px) {
+    .duration {
+      display: none;
+    }
+    .date,
     .reason {
+      order: 1;
       grid-column: 1 / -1;
       width: auto;
       max-width: none;

@@ -20,7 +20,7 @@
   const columns = $derived(
     narrow
       ? 'minmax(100px, 3fr) 96px minmax(0, 2fr) 70px'
-      : 'minmax(120px, 1fr) 116px minmax(0, 1fr) minmax(0, 88px) 76px 76px',
+      : 'minmax(120px, 4fr) 116px minmax(0, 3fr) minmax(0, 88px) 76px 76px',
   );
   const top = $derived(Math.min(Math.floor(scroll / ROW), tasks.rows.length));
   const first = $derived(Math.max(0, top - AROUND));
