@@ -76,8 +76,7 @@ export function runState(run) {
 export const retried = (t) => Boolean(t.retried_as);
 
 /** handled returns the prefix for the error of a task that needs no more attention. */
-export const handled = (task) =>
-  retried(task) ? (task.run_id ? 'Retried · ' : 'Retried · ') : task.dismissed ? 'Dismissed · ' : '';
+export const handled = (task) => (retried(task) ? 'Retried · ' : task.dismissed ? 'Dismissed · ' : '');
 
 /** codeless reports whether a task is a step that runs nothing in a sandbox, such as a map. */
 export const codeless = (t) => t.module === 'windrow' && !t.version;

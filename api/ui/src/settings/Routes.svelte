@@ -26,7 +26,6 @@
     rate_limit: {
       title: 'Rate limit',
       type: 'string',
-
       description: 'Across the cluster, such as 100/m',
     },
     pool: { title: 'Pool', type: 'string' },
