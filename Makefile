@@ -187,7 +187,7 @@ UNRACED := /test/e2e /test/chaos /examples/ /runtime/language/
 # CI also skips the command line, which has few goroutines, and packages without any in their code
 # and tests. Some of them start other programs, which are built without the race detector.
 SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state \
-	/test/conformance /test/wasi /test/engine /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/wording \
+	/test/conformance /test/wasi /test/engine /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/readme \
 	/packaging /runtime/source /runtime/upload /runtime/wasm /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
 	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /cluster/backup /internal/keyring
 # These packages take longest with the race detector, so they start first.

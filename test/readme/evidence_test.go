@@ -1,4 +1,4 @@
-package wording
+package readme
 
 import (
 	"io/fs"
