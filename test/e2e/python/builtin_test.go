@@ -80,6 +80,7 @@ func checkBuiltinTasks(t *testing.T, c *windrow.Client) {
 	run(t, "bash", `{"command": "perl -e 1; echo $?", "optional_programs": ["perl"]}`, `"127"`)
 	run(t, "bash", `{"command": "curl -s http://nowhere || true"}`, "no_connection: ")
 	checkStarters(t, c)
+	checkAttachments(t, c, post)
 
 	for name, start := range map[string]func(testing.TB) *testservice.Server{"mysql": testservice.MariaDB, "postgres": testservice.Postgres} {
 		t.Run(name, func(t *testing.T) {

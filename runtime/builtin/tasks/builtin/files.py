@@ -10,8 +10,8 @@ from urllib.parse import quote
 
 from windrow import Fatal, connection_info, task
 
+from ._content import content_of, decode_base64
 from ._request import Answer, send
-from ._table import csv_of
 from ._waiting import DAY, MINUTE, wait_until
 
 
@@ -32,8 +32,8 @@ def s3_get(
 def s3_put(
     connection: str, key: str, value: Any, bucket: str | None = None, format: Literal["auto", "base64"] = "auto"
 ) -> dict[str, Any]:
-    """Writes a file to S3. Text is written as it is, rows become CSV if the name ends with .csv, anything else JSON."""
-    content = base64.b64decode(value) if format == "base64" else content_of(key, value)
+    """Writes a file to S3. A string is written unchanged. Other values become CSV or JSON, by the key's extension."""
+    content = decode_base64(key, value) if format == "base64" else content_of(key, value)
     _send(connection, "PUT", key, bucket, content).success()
     return {"key": key, "size": len(content)}
 
@@ -52,15 +52,6 @@ def wait_for_file(
         return {"key": key}
 
     return wait_until(found, every, timeout, f"there was no file {key}")
-
-
-def content_of(name: str, value: Any) -> bytes:
-    """Returns a value as the content of a file."""
-    if isinstance(value, str):
-        return value.encode()
-    if name.endswith(".csv") and isinstance(value, list):
-        return csv_of(value).encode()
-    return json.dumps(value, ensure_ascii=False, indent=2).encode()
 
 
 def _send(name: str, method: str, key: str, bucket: str | None, content: bytes | None = None) -> Answer:

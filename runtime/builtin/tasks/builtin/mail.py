@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-import base64
 import mimetypes
 import smtplib
+import uuid
 from email.message import EmailMessage
+from email.utils import formatdate, parseaddr
 from typing import Any
 
 from windrow import Fatal, connection_info, task
 
-from .files import content_of
+from ._content import content_of, decode_base64
 
 
 @task(name="mail", capabilities=["connection:*"])
@@ -30,7 +31,11 @@ def send_mail(
     For a binary file, pass {"base64": …}.
     """
     message = EmailMessage()
-    message["From"] = sender or _sender(connection)
+    sender = sender or _sender(connection)
+    domain = parseaddr(sender)[1].rpartition("@")[2]
+    message["From"] = sender
+    message["Date"] = formatdate()
+    message["Message-ID"] = f"<{uuid.uuid4().hex}@{domain}>"
     for header, addresses in (("To", to), ("Cc", cc)):
         if addresses:
             message[header] = ", ".join(_list(addresses))
@@ -39,8 +44,7 @@ def send_mail(
     if html is not None:
         message.add_alternative(html, subtype="html")
     for name, value in (attachments or {}).items():
-        kind = (mimetypes.guess_type(name)[0] or "application/octet-stream").partition("/")
-        message.add_attachment(_content(name, value), maintype=kind[0], subtype=kind[2], filename=name)
+        _attach(message, name, value)
     recipients = [*_list(to), *_list(cc), *_list(bcc)]
     with smtplib.SMTP(connection) as server:
         refused = server.send_message(message, to_addrs=recipients)
@@ -51,10 +55,16 @@ def _list(addresses: str | list[str]) -> list[str]:
     return [part.strip() for part in addresses.split(",") if part.strip()] if isinstance(addresses, str) else addresses
 
 
-def _content(name: str, value: Any) -> bytes:
+def _attach(message: EmailMessage, name: str, value: Any) -> None:
+    media_type, compression = mimetypes.guess_type(name)
+    if media_type is None or compression:
+        media_type = "application/octet-stream"
+    maintype, _, subtype = media_type.partition("/")
     if isinstance(value, dict) and value.keys() == {"base64"}:
-        return base64.b64decode(value["base64"])
-    return content_of(name, value)
+        content, params = decode_base64(name, value["base64"]), {}
+    else:
+        content, params = content_of(name, value), {"charset": "utf-8"}
+    message.add_attachment(content, maintype=maintype, subtype=subtype, filename=name, params=params)
 
 
 def _sender(name: str) -> str:
