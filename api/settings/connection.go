@@ -107,7 +107,7 @@ func (h *Handlers) sealConnection(namespace, name string, ask *wire.ConnectionSe
 	var had command.ConnectionSecrets
 	if old.Sealed != "" && keeps(ask, old) {
 		if why := movedFrom(old, body); why != "" {
-			return endpoint.FieldError("", why+": set password, token and headers again, or \"\" and {} to remove them")
+			return endpoint.FieldError("", why+": send the password, token, headers and hidden extra settings again, or remove them")
 		}
 		raw, err := h.backend.Unseal(old.Sealed, command.KindConnection, namespace, name, old.Target())
 		if err != nil {
@@ -116,6 +116,9 @@ func (h *Handlers) sealConnection(namespace, name string, ask *wire.ConnectionSe
 		if err := json.Unmarshal(raw, &had); err != nil {
 			return fmt.Errorf("read the secrets of connection %s: %w", name, err)
 		}
+	}
+	if err := checkMasks(ask, &had); err != nil {
+		return err
 	}
 	now, err := mergeSecrets(ask, &had)
 	if err != nil {

@@ -105,23 +105,36 @@ func mergeSecrets(ask *wire.ConnectionSettings, had *command.ConnectionSecrets) 
 	if why := BadHeader("x", now.Token); why != "" {
 		return nil, endpoint.FieldError("token", why)
 	}
-	if ask.Headers != nil {
-		now.Headers = map[string]string{}
-	}
 	if len(ask.Headers) > MaxHeaders {
 		return nil, endpoint.FieldError("headers", fmt.Sprintf("the limit is %d", MaxHeaders))
 	}
+	if ask.Headers == nil {
+		return now, nil
+	}
 	for _, name := range SortedNames(ask.Headers) {
-		value := ask.Headers[name]
-		if old, ok := had.Headers[name]; ok && value == wire.Masked {
-			value = old
-		}
-		if why := BadHeader(name, value); why != "" {
+		if why := BadHeader(name, ask.Headers[name]); why != "" {
 			return nil, endpoint.FieldError("headers."+endpoint.Clip(name), why)
 		}
-		now.Headers[name] = value
 	}
-	return now, nil
+	var err error
+	now.Headers, err = UnmaskHeaders(ask.Headers, had.Headers)
+	return now, err
+}
+
+// checkMasks rejects a password, token or member of extra that is masked although nothing is stored for it.
+func checkMasks(ask *wire.ConnectionSettings, had *command.ConnectionSecrets) error {
+	switch {
+	case ask.Password != nil && *ask.Password == wire.Masked && had.Password == "":
+		return nothingToKeep("password")
+	case ask.Token != nil && *ask.Token == wire.Masked && had.Token == "":
+		return nothingToKeep("token")
+	}
+	for _, name := range SortedNames(ask.Extra) {
+		if string(ask.Extra[name]) == mask && had.Extra[name] == nil {
+			return nothingToKeep("extra." + endpoint.Clip(name))
+		}
+	}
+	return nil
 }
 
 // splitExtra separates the public members of extra from the secret ones.

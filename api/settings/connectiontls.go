@@ -22,6 +22,9 @@ var tlsFiles = map[string][]string{
 // certificateSettings lists the members of extra that contain certificates.
 var certificateSettings = []string{"ca", "client_cert", "token_ca"}
 
+// identitySettings lists the members of extra that decide which certificates a connection trusts.
+var identitySettings = []string{"ca", "token_ca", "server_name"}
+
 // checkTLS checks the settings for TLS. extra also has the secret members.
 func checkTLS(c *command.Connection, extra map[string]json.RawMessage) error {
 	var text string
@@ -65,12 +68,14 @@ func tlsModesOf(kind string) []string {
 
 // weakensTLS reports whether new settings let another system pose as that of a connection.
 func weakensTLS(old, now *command.Connection) bool {
-	if now.Extra["ca"] != nil && !bytes.Equal(now.Extra["ca"], old.Extra["ca"]) || !bytes.Equal(now.Extra["token_ca"], old.Extra["token_ca"]) {
-		return true
+	for _, name := range identitySettings {
+		if !bytes.Equal(now.Extra[name], old.Extra[name]) {
+			return true
+		}
 	}
 	was, is := old.TLSSetting(), now.TLSSetting()
 	if was == "" && is == "" { // a certificate turns on verification
-		return old.Extra["ca"] != nil && now.Extra["ca"] == nil || old.Extra["client_cert"] != nil && now.Extra["client_cert"] == nil
+		return old.Extra["client_cert"] != nil && now.Extra["client_cert"] == nil
 	}
 	// Without a setting, the address decides. So assume the best before, and the worst from now on.
 	worst := command.TLSOff

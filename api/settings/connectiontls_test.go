@@ -19,6 +19,8 @@ func TestMovedFrom_needsTheSecretsAgainIfTheyCanLeak(t *testing.T) {
 		{"postgres", `{"tls":"verify"}`, `{}`, true}, // a private address would not be verified
 		{"postgres", `{"ca":"a"}`, `{}`, true},
 		{"postgres", `{"ca":"a","tls":"verify"}`, `{"ca":"a","tls":"verify-ca"}`, true},
+		{"postgres", `{"ca":"a","tls":"verify-ca"}`, `{"tls":"verify-ca"}`, true},
+		{"tcp", `{"tls":"verify"}`, `{"tls":"verify","server_name":"other"}`, true},
 		{"redis", `{"ssl":true}`, `{"ssl":true,"ssl_cert_reqs":"none"}`, true},
 		{"smtp", `{}`, `{"tls":"none"}`, true},
 		{"smtp", `{"tls":"implicit"}`, `{}`, false},

@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 // Limits of what connections and webhooks send to other systems.
@@ -40,4 +43,25 @@ func BadHeader(name, value string) string {
 		return "must not contain control characters"
 	}
 	return ""
+}
+
+// UnmaskHeaders returns the headers of a request, with the stored value in place of each wire.Masked.
+func UnmaskHeaders(asked, stored map[string]string) (map[string]string, error) {
+	headers := maps.Clone(asked)
+	for _, name := range SortedNames(asked) {
+		if asked[name] != wire.Masked {
+			continue
+		}
+		value, ok := stored[name]
+		if !ok {
+			return nil, nothingToKeep("headers." + endpoint.Clip(name))
+		}
+		headers[name] = value
+	}
+	return headers, nil
+}
+
+// nothingToKeep returns the error for a masked field that has no stored value.
+func nothingToKeep(field string) error {
+	return endpoint.FieldError(field, wire.Masked+" keeps the stored value, but there is none: send the real value")
 }

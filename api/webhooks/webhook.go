@@ -3,7 +3,9 @@ package webhooks
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,7 +124,9 @@ func (h *Handlers) sealWebhook(namespace, name string, ask *wire.WebhookSettings
 		return nil // the connection has its own secrets
 	}
 	var secrets command.WebhookSecrets
-	if old.Sealed != "" && (ask.Secret == nil && old.Signed || ask.Headers == nil && len(old.Headers) > 0) {
+	keepsSecret := ask.Secret == nil && old.Signed
+	keepsHeaders := ask.Headers == nil && len(old.Headers) > 0 || slices.Contains(slices.Collect(maps.Values(ask.Headers)), wire.Masked)
+	if old.Sealed != "" && (keepsSecret || keepsHeaders) {
 		if old.Target() != body.Target() {
 			return endpoint.FieldError("url",
 				"the host has changed, and secrets are never sent to a new host: set secret and headers again, or \"\" and {} to remove them")
@@ -139,7 +143,11 @@ func (h *Handlers) sealWebhook(namespace, name string, ask *wire.WebhookSettings
 		secrets.Secret = *ask.Secret
 	}
 	if ask.Headers != nil {
-		secrets.Headers = ask.Headers
+		headers, err := settings.UnmaskHeaders(ask.Headers, secrets.Headers)
+		if err != nil {
+			return err
+		}
+		secrets.Headers = headers
 	}
 	body.Signed, body.Headers, body.Sealed = secrets.Secret != "", settings.SortedNames(secrets.Headers), ""
 	if !body.Signed && len(body.Headers) == 0 {

@@ -21,6 +21,7 @@ type WebhookSettings struct {
 	Secret *string `json:"secret,omitempty"`
 	// Headers are added to each delivery. Responses never contain their values.
 	// If they are omitted, the webhook keeps its headers; {} removes them.
+	// The value "***" keeps a single header.
 	Headers     map[string]string `json:"headers,omitzero"`
 	Active      *bool             `json:"active,omitempty"`       // false stops deliveries; the default is true
 	Timeout     *Duration         `json:"timeout,omitempty"`      // of an attempt; the default is 10s, for e-mail 30s

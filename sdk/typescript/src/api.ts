@@ -2485,7 +2485,7 @@ export interface WebhookSettings {
   labels?: Record<string, string>;
   /** `secret` signs each delivery. It is "whsec_" and base64, or any text of 16 to 256 bytes. To replace it, separate the new and the old one by a space: then each delivery has both signatures. Responses never contain it. If it is omitted, the webhook keeps its secret; "" removes it. */
   secret?: string;
-  /** `headers` are added to each delivery. Responses never contain their values. If they are omitted, the webhook keeps its headers; {} removes them. */
+  /** `headers` are added to each delivery. Responses never contain their values. If they are omitted, the webhook keeps its headers; {} removes them. The value "***" keeps a single header. */
   headers?: Record<string, string>;
   /** false stops deliveries; the default is true */
   active?: boolean;
