@@ -114,7 +114,7 @@ func TestAdmission_replacedDiskJoinsAgain(t *testing.T) {
 	cluster := c[0].folder.Cluster()
 	for i, s := range c {
 		s.mustPropose(fmt.Sprint("before ", i))
-		c.same() // like windrow cluster wait: see setStates
+		c.same() // like windrow cluster status --wait: see setStates
 		s.wipe()
 		s.mustRestart()
 		if i == 1 { // lose the disk again during the admission

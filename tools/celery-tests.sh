@@ -39,7 +39,7 @@ for _ in $(seq 100); do
 	"$windrow" cluster status >/dev/null 2>&1 && break
 	sleep 0.1
 done
-"$windrow" connection put redis redis://127.0.0.1:$redis
+"$windrow" connection set redis redis://127.0.0.1:$redis
 "$windrow" push t.integration.windrow_app:app >/dev/null
 "$windrow" task run t.integration.tasks.add --arg 1 --arg 2 >/dev/null
 [ $# -gt 0 ] || set -- t/integration/test_{inspect,loader,beat,tasks,canvas,group_chains}.py

@@ -46,7 +46,6 @@ func generate(root string) (map[string]string, error) {
 		return nil, err
 	}
 	files := map[string]string{
-		"cmd/windrow/callargs/help_gen.go":           flagHelp(options),
 		"sdk/guest/option_gen.go":                    guestOptions(options),
 		"sdk/python/windrow/_schema/_declared.py":    pythonOptions(options) + pythonConnectionTypes(),
 		"sdk/python/windrow/_tasks/_option_hints.py": pythonHints(options),

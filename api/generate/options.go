@@ -182,27 +182,6 @@ func (o *option) values() string {
 	return cmp.Or(o.Form, strings.ToLower(o.ValueType().Name()))
 }
 
-// flagHelp returns the help texts of the CLI, which cannot read comments at run time.
-func flagHelp(options []option) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "// %s\n\npackage callargs\n\nvar optionHelp = map[string]string{\n", notice)
-	for _, o := range options {
-		if o.Tag.Get("flag") == "-" {
-			continue
-		}
-		flags := o.members
-		if flags == nil {
-			flags = []option{o}
-		}
-		for _, f := range flags {
-			sentence, _, _ := strings.Cut(f.meaning, ". ")
-			help := strings.ReplaceAll(strings.TrimPrefix(sentence, "the "), "`", "")
-			fmt.Fprintf(&b, "%q: %q,\n", f.Owner.Name()+"."+f.Name, help)
-		}
-	}
-	return b.String() + "}\n"
-}
-
 // guestOptions returns the functions of package guest that set a default.
 func guestOptions(options []option) string {
 	var b strings.Builder

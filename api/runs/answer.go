@@ -144,7 +144,7 @@ func (h *Handlers) signalRun(req *endpoint.Request) error {
 	}) {
 		_, err := h.Find(req.Namespace, req.ID)
 		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: check the name. "+
-			"If a task calls wait_for, send it to the id of that task: windrow task signal ID %[2]s", req.ID, name))
+			"If a task calls wait_for, send it to the id of that task: windrow signal ID %[2]s", req.ID, name))
 	}
 	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Signal: name, Result: body, Idem: req.Idempotency})
 }

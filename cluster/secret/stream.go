@@ -103,7 +103,7 @@ func (s *Store) openHost(task *queue.Spec, wanted address) (*Target, error) {
 	switch len(found) {
 	case 0:
 		return nil, s.withoutConnection(task, wanted, func() error {
-			return fmt.Errorf("no connection for %s that module %s can use: create one (windrow connection put NAME URL)", wanted, task.Module)
+			return fmt.Errorf("no connection for %s that module %s can use: create one (windrow connection set NAME URL)", wanted, task.Module)
 		})
 	case 1:
 		return s.open(task, found[0])
@@ -181,5 +181,5 @@ func (s *Store) noneFor(task *queue.Spec, g *grants, host string, wanted address
 	if missing != nil {
 		return fmt.Errorf("no connection for %s. It can be the one that the task names: %w", wanted, missing)
 	}
-	return fmt.Errorf("no connection for %s: create one (windrow connection put NAME URL), and add connections=[\"NAME\"] to the task", wanted)
+	return fmt.Errorf("no connection for %s: create one (windrow connection set NAME URL), and add connections=[\"NAME\"] to the task", wanted)
 }

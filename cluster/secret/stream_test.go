@@ -104,7 +104,7 @@ func TestStore_ForStream_explainsRefusals(t *testing.T) {
 		want       string
 	}{
 		{"bare", "db.example.com", 5432, `the task names no connection for db.example.com:5432: add connections=["replica"] or connections=["warehouse"] to it`},
-		{"bare", "db.example.com", 3307, `windrow connection put`}, // exists, but not for this module
+		{"bare", "db.example.com", 3307, `windrow connection set`}, // exists, but not for this module
 		{"bare", "warehouse", 5432, `add connections=["warehouse"] to it`},
 		{"apis", "crm.example", 443, `choose one by using its name as the host, such as "crm"`},
 		{"both", "s3.amazonaws.com", 443, `connections s3 and Lake lead to AWS: choose one with endpoint_url="http://s3"`},

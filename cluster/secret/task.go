@@ -39,10 +39,10 @@ func (s *Store) CheckCapability(task *queue.Spec, name string) error {
 func (s *Store) secretForModule(namespace, module, name string) (string, error) {
 	body, err := readSecret(&reader{from: s.Documents}, namespace, name)
 	if err != nil {
-		return "", fmt.Errorf("%w: create it with windrow secret put %.255s --module %s", err, name, module)
+		return "", fmt.Errorf("%w: create it with windrow secret set %.255s --module %s", err, name, module)
 	}
 	if !slices.Contains(body.Modules, module) && !slices.Contains(body.Modules, command.AllModules) {
-		return "", fmt.Errorf("module %s is not allowed to read secret %s: allow it with windrow secret put %s --module %s",
+		return "", fmt.Errorf("module %s is not allowed to read secret %s: allow it with windrow secret set %s --module %s",
 			module, name, name, strings.Join(append(body.Modules, module), ","))
 	}
 	return s.decryptSecret(body, namespace, name)
@@ -153,7 +153,7 @@ func (x *expansion) lookUp(reference string) (string, error) {
 	}
 	raw := x.store.Variable(x.namespace, name)
 	if len(raw) == 0 {
-		return "", fmt.Errorf("no variable %.255s in namespace %q: create it with windrow variable put %.255s VALUE", name, x.namespace, name)
+		return "", fmt.Errorf("no variable %.255s in namespace %q: create it with windrow variable set %.255s VALUE", name, x.namespace, name)
 	}
 	text := string(raw)
 	if raw[0] == '"' {

@@ -43,7 +43,7 @@ func TestStore_SecretForTask_needsTheTaskAndTheSecretToAgree(t *testing.T) {
 		{"sign", "own", "of own"},
 		{"bare", "own", `add secrets=["own"]`},
 		{"sign", "all", `add secrets=["all"]`},
-		{"sign", "db", "windrow secret put db --module etl"}, // the password of a connection
+		{"sign", "db", "windrow secret set db --module etl"}, // the password of a connection
 		{"sign", "others", "--module shop,etl"},
 	} {
 		got, err := s.SecretForTask(&queue.Spec{Namespace: "default", Module: "etl", Task: x.task}, x.name)
@@ -63,7 +63,7 @@ func TestStore_Environment_replacesReferencesOnce(t *testing.T) {
 		t.Errorf("%+v, %v", e, err)
 	}
 	for text, want := range map[string]string{
-		"${secrets.db}": "not allowed", "${secrets.none}": "windrow secret put none --module etl", "${vars.none}": "windrow variable put none",
+		"${secrets.db}": "not allowed", "${secrets.none}": "windrow secret set none --module etl", "${vars.none}": "windrow variable set none",
 		"${vars.region": "closing brace", "${vars.zero}": "zero byte", strings.Repeat("${vars.large}", 4000): "too large",
 	} {
 		if _, err := s.Environment("default", "etl", map[string]string{"KEY": text}); err == nil || !strings.Contains(err.Error(), want) {

@@ -15,12 +15,12 @@ func TestAssetCommands(t *testing.T) {
 	clitest.Canned{"POST /v1/assets/sales/events": x, "GET /v1/assets": clitest.List(x), "GET /v1/assets/sales": x, "PUT /v1/assets/sales": x,
 		"DELETE /v1/assets/sales": nil}.Serve(t)
 	for name, args := range map[string][]string{
-		"asset-tell":     {"asset", "emit", "sales", `{"rows": 3}`},
-		"asset-wrong":    {"asset", "emit", "sales", `{rows}`},
-		"asset-list":     {"asset", "list"},
-		"asset-show":     {"asset", "show", "sales"},
-		"asset-describe": {"asset", "describe", "sales", "a table"},
-		"asset-remove":   {"asset", "remove", "sales"},
+		"asset-emit":   {"asset", "emit", "sales", `{"rows": 3}`},
+		"asset-wrong":  {"asset", "emit", "sales", `{rows}`},
+		"asset-list":   {"asset", "list"},
+		"asset-show":   {"asset", "show", "sales"},
+		"asset-set":    {"asset", "set", "sales", "--description", "a table"},
+		"asset-delete": {"asset", "delete", "sales"},
 	} {
 		t.Run(name, func(t *testing.T) { invoke(t, "", args...).Golden(t, name) })
 	}

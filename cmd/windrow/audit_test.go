@@ -29,13 +29,14 @@ func TestAuditVerify_findsChangedAndMissingEntries(t *testing.T) {
 	if o := invoke(t, "", "cluster", "audit", "verify").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, records[0].Hash) {
 		t.Error(o.Stdout)
 	}
-	exported := invoke(t, "", "cluster", "audit", "export").Want(t, cli.ExitOK).Stdout
+	exported := invoke(t, "", "cluster", "audit", "list", "--limit", "0", "-o", "json").Want(t, cli.ExitOK).Stdout
 	lines := strings.SplitAfter(strings.TrimSpace(exported), "\n")
-	file := filepath.Join(t.TempDir(), "audit.ndjson")
+	file := filepath.Join(t.TempDir(), "audit.json")
 	for text, code := range map[string]int{
 		exported: cli.ExitOK,
 		strings.Replace(exported, `"status":201`, `"status":403`, 1): cli.ExitFailed,
-		lines[0] + lines[2] + lines[3]:                               cli.ExitFailed,
+		strings.Replace(exported, lines[2], "", 1):                   cli.ExitFailed,
+		lines[0] + lines[1]: cli.ExitFailed,
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

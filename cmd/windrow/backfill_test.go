@@ -27,8 +27,8 @@ func TestBackfillCommands(t *testing.T) {
 		"POST /v1/backfills/" + clitest.IDA + "/pause": paused,
 	}.Serve(t)
 	for name, args := range map[string][]string{
-		"backfill-dry":     {"workflow", "backfill", "etl", "--from", "2026-11-01T00:00:00Z", "--to", "0s", "--dry-run"},
-		"backfill-missing": {"workflow", "backfill", "etl", "--from", "720h"},
+		"backfill-dry":     {"backfill", "create", "etl", "--from", "2026-11-01T00:00:00Z", "--to", "0s", "--dry-run"},
+		"backfill-missing": {"backfill", "create", "etl", "--from", "720h"},
 		"backfill-list":    {"backfill", "list"},
 		"backfill-show":    {"backfill", "show", clitest.IDA},
 		"backfill-pause":   {"backfill", "pause", clitest.IDA},
@@ -47,7 +47,7 @@ func TestBackfill_parameters(t *testing.T) {
 	}))
 	defer s.Close()
 	t.Setenv("WINDROW_SERVER", s.URL)
-	invoke(t, `{"region": "eu", "rows": 1}`, "workflow", "backfill", "etl", "--from", "2027-01-01", "--to", "2027-01-31", "--params", "-", "--param", "rows=100",
+	invoke(t, `{"region": "eu", "rows": 1}`, "backfill", "create", "etl", "--from", "2027-01-01", "--to", "2027-01-31", "--params", "-", "--param", "rows=100",
 		"--param", "day=x")
 	if want := `{"day":"x","region":"eu","rows":100}`; string(got.Params) != want {
 		t.Errorf("got %s, want %s", got.Params, want)
@@ -58,7 +58,7 @@ func TestBackfill_saysWhatItSkips(t *testing.T) {
 	s := newShop(t)
 	s.push("old", `"tasks":[{"name":"pay"}],"workflows":[{"name":"etl","schedule":"@yearly","tasks":{"a":{"task":".pay"}}}]`)
 	s.do("workflow run etl --date 2025-01-01 --wait")
-	s.do("backfill show " + s.do("workflow backfill etl --from 2025-01-01 --to 2026-01-01", "skipping 1 of 2 ticks", "--reprocess"))
+	s.do("backfill show " + s.do("backfill create etl --from 2025-01-01 --to 2026-01-01", "skipping 1 of 2 ticks", "--reprocess"))
 }
 
 func TestBackfill_refusesDaysThatRanAtAnotherTime(t *testing.T) {
@@ -69,16 +69,16 @@ func TestBackfill_refusesDaysThatRanAtAnotherTime(t *testing.T) {
 	s.do("workflow run etl --wait")
 	for _, hour := range []int{1, 3} {
 		s.push("new", fmt.Sprintf(manifest, hour))
-		invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").Says(t, "2025-01-01T02:00:00Z", "could repeat")
+		invoke(t, "", "backfill", "create", "etl", "--from", "2025-01-01", "--to", "2025-01-01").Says(t, "2025-01-01T02:00:00Z", "could repeat")
 	}
-	s.do("workflow backfill etl --from 2025-01-02 --to 2200-01-01")
-	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed")
+	s.do("backfill create etl --from 2025-01-02 --to 2200-01-01")
+	s.do("backfill create etl --from 2025-01-01 --to 2025-01-01 --reprocess completed")
 }
 
 func TestBackfill_refusesDaysWhoseRunsMayHaveExpired(t *testing.T) {
 	s := newShop(t)
 	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"etl","run_ttl":"1s","schedule":{"cron":"@yearly","timezone":"Asia/Tokyo"},"tasks":{"a":{"task":".pay"}}}]`)
 	s.do("task run shop.pay --countdown 1s") // now the workflow is older than its run_ttl
-	invoke(t, "", "workflow", "backfill", "etl", "--from", "2025-01-01", "--to", "2025-01-01").Says(t, "may have expired")
-	s.do("workflow backfill etl --from 2025-01-01 --to 2025-01-01 --reprocess completed --dry-run", "Would run    2025-01-01 00:00:00 JST")
+	invoke(t, "", "backfill", "create", "etl", "--from", "2025-01-01", "--to", "2025-01-01").Says(t, "may have expired")
+	s.do("backfill create etl --from 2025-01-01 --to 2025-01-01 --reprocess completed --dry-run", "Would run    2025-01-01 00:00:00 JST")
 }

@@ -46,12 +46,12 @@ func TestRunCommands(t *testing.T) {
 	failed.Says(t, "failed in chain-0 (exit_code)", "windrow run show ", "windrow task logs ")
 	id := strings.TrimSuffix(strings.Fields(failed.Stderr)[2], ":")
 	done := strings.TrimSpace(invoke(t, goodCanvas, "canvas", "run", "-", "--wait=false").Want(t, cli.ExitOK).Stdout)
-	watched := invoke(t, "", "run", "watch", done).Want(t, cli.ExitOK)
+	watched := invoke(t, "", "run", "wait", done).Want(t, cli.ExitOK)
 	watched.Says(t, "chain-0-group-0  success", `chain-1          success`)
 	if watched.Stdout != "[1,\"two\"]\n" {
 		t.Error(watched.Stdout)
 	}
-	invoke(t, "", "run", "watch", id).Want(t, cli.ExitFailed).Says(t, "chain-0  failed", "chain-1  upstream_failed")
+	invoke(t, "", "run", "wait", id).Want(t, cli.ExitFailed).Says(t, "chain-0  failed", "chain-1  upstream_failed")
 	show := invoke(t, "", "run", "show", id).Want(t, cli.ExitOK).Stdout
 	for _, part := range []string{"chain-0", "fail.main", "upstream_failed", "exit_code"} {
 		if !strings.Contains(show, part) {
@@ -86,5 +86,5 @@ func TestRunControl(t *testing.T) {
 		t.Error(got)
 	}
 	invoke(t, "", "run", "cancel", id).Want(t, cli.ExitOK)
-	invoke(t, "", "run", "watch", id).Want(t, cli.ExitFailed).Says(t, "cancelled")
+	invoke(t, "", "run", "wait", id).Want(t, cli.ExitFailed).Says(t, "cancelled")
 }

@@ -75,7 +75,7 @@ func TestClusterInit_configuresAllNodes(t *testing.T) {
 }
 
 func TestClusterInit_refusesNamesThatNodesRefuse(t *testing.T) {
-	invoke(t, "", "cluster", "init", "--dir", t.TempDir(), "n@1=10.0.0.1").Want(t, cli.ExitUsage).Says(t, "not a name for a node")
+	invoke(t, "", "cluster", "init", "--dir", t.TempDir(), "n@1=10.0.0.1").Want(t, cli.ExitUsage).Says(t, "not a valid node name")
 }
 
 func TestClusterInit_keepsKeysAndOwnOptions(t *testing.T) {

@@ -30,7 +30,7 @@ func TestClusterWait_namesTheServerThatIsNotReady(t *testing.T) {
 			if want == "" {
 				code = cli.ExitOK
 			}
-			invoke(t, "", "cluster", "wait", "--timeout", "300ms").Want(t, code).Says(t, want)
+			invoke(t, "", "cluster", "status", "--wait", "--timeout", "300ms").Want(t, code).Says(t, want)
 		})
 	}
 }
@@ -39,5 +39,5 @@ func TestClusterWait_namesTheServerThatIsNotReady(t *testing.T) {
 func TestClusterWait_saysWhyWithoutAnyAnswer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	defer server.Close()
-	invoke(t, "", "cluster", "wait", "--server", server.URL, "--timeout", "100ms").Want(t, cli.ExitFailed).Says(t, "deadline exceeded")
+	invoke(t, "", "cluster", "status", "--wait", "--server", server.URL, "--timeout", "100ms").Want(t, cli.ExitFailed).Says(t, "deadline exceeded")
 }

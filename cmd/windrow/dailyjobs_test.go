@@ -28,7 +28,7 @@ func TestDailyJobs(t *testing.T) {
 		"task-dismiss":  {"task", "dismiss", "--cause", cause},
 		"run-logs":      {"run", "logs", "9c41e07b"},
 		"run-logs-step": {"run", "logs", "9c41e07b", "colect"},
-		"run-reject":    {"run", "reject", "9c41e07b", "ask"},
+		"run-reject":    {"run", "approve", "--reject", "9c41e07b", "ask"},
 	} {
 		t.Run(name, func(t *testing.T) { invoke(t, "", args...).Golden(t, name) })
 	}
@@ -48,7 +48,7 @@ func TestDismiss_saysWhereToLookIfNothingMatches(t *testing.T) {
 
 func TestApprove_namesTheFix(t *testing.T) {
 	clitest.Canned{"GET /v1/runs/9c41e07b": map[string]string{"id": clitest.IDB}}.Serve(t)
-	invoke(t, "", "run", "approve", "9c41e07b").Says(t, "no step of this run waits")
+	invoke(t, "", "run", "approve", "9c41e07b").Says(t, "no step of this run is waiting")
 	invoke(t, "", "run", "approve", "9c41e07b", "discount=10").Says(t, "form as JSON")
-	invoke(t, "", "run", "reject", "9c41e07b", "ask", "why=late").Says(t, "form as JSON")
+	invoke(t, "", "run", "approve", "--reject", "9c41e07b", "ask", "why=late").Says(t, "form as JSON")
 }

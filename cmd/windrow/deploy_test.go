@@ -122,7 +122,7 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 		{"name":"open","tasks":{"gate":{"signal":{"name":"go"}},"pay":{"task":".pay","input":0}}}]`
 	s.push("bad", manifest)
 	ended, open := s.do("workflow run ended"), s.do("workflow run open")
-	invoke(t, "", "run", "watch", ended).Want(t, cli.ExitFailed)
+	invoke(t, "", "run", "wait", ended).Want(t, cli.ExitFailed)
 	step := func() string {
 		node, err := s.client.Steps.Get(t.Context(), open, "pay")
 		if err != nil {
@@ -152,14 +152,14 @@ func TestClear_takesTheCurrentVersionAndKeepsPaidItems(t *testing.T) {
 	s.do("module show shop", "unfinished tasks or runs")
 	s.node.Stop() // the run must load its new code
 	s.node.Start()
-	s.do("module remove shop --version 1")
+	s.do("module delete shop --version 1")
 }
 
 func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	s := newShop(t)
 	s.push("old", `"tasks":[{"name":"old"},{"name":"pay","params":{"type":"object","properties":{"n":{"type":"integer"}}}}],
 		"workflows":[{"name":"back","tasks":{"a":{"task":".old","input":1}}}],"schedules":[{"name":"nightly","cron":"0 1 1 1 *","task":".old"}]`)
-	s.do("schedule put foreign shop.old --every 1000h")
+	s.do("schedule set foreign shop.old --every 1000h")
 	waiting := s.do("task submit shop.pay --kwarg n=1 --countdown 1000h")
 	const next = `"tasks":[{"name":"new","capabilities":["connection:db"]},{"name":"pay","params":{"type":"object","properties":{"n":{"type":"string"}}}}],
 		"workflows":[{"name":"back","tasks":{"a":{"task":".new","input":1}}},{"name":"extra","tasks":{"a":{"task":".new"}}}]`
@@ -170,7 +170,7 @@ func TestRollback_restoresWorkflowsAndSchedules(t *testing.T) {
 	invoke(t, "", "rollback", "shop").Want(t, cli.ExitUsage).Says(t, "no version before 1")
 	s.push("new", next).Says(t, "no longer has: nightly\n", "connection db does not exist", "schedule foreign calls shop.old")
 
-	invoke(t, "", "module", "remove", "shop", "--version", "2").Says(t, "windrow rollback shop")
+	invoke(t, "", "module", "delete", "shop", "--version", "2").Says(t, "windrow rollback shop")
 	s.do("rollback shop", "version 3, with the code of version 1", "added schedule nightly", "removed workflow extra")
 	s.do("workflow run back --wait", "old1")
 	s.do("schedule show nightly")
@@ -255,14 +255,14 @@ func TestDebug_stopsWhereTheTaskFails(t *testing.T) {
 	t.Setenv("PYTHONPATH", sdk)
 	s := newShop(t)
 	s.push("bad", `"tasks":[{"name":"pay"}]`)
-	s.do("variable put total 4711")
+	s.do("variable set total 4711")
 	dir := t.TempDir()
 	bank := httptest.NewServer(http.NotFoundHandler())
 	defer bank.Close()
-	s.do("connection put bank " + bank.URL)
-	s.do("connection put crm http://ann:hidden-word@127.0.0.1:1")
-	s.do("connection put db postgresql://ann:hidden-word@127.0.0.1:1/shop")
-	s.do("connection put open postgresql://bob@127.0.0.1:1/shop")
+	s.do("connection set bank " + bank.URL)
+	s.do("connection set crm http://ann:hidden-word@127.0.0.1:1")
+	s.do("connection set db postgresql://ann:hidden-word@127.0.0.1:1/shop")
+	s.do("connection set open postgresql://bob@127.0.0.1:1/shop")
 	const code = `from windrow import connection, http, task, variable
 USER = connection("open").user
 @task(connections=["bank", "crm", "db", "open"], secrets=["key"])
@@ -273,7 +273,7 @@ def pay(n: int):
 	if err := os.CopyFS(dir, fstest.MapFS{"pyproject.toml": {Data: []byte("[project]\nname = 'shop'")}, "src/shop/tasks.py": {Data: []byte(code)}}); err != nil {
 		t.Fatal(err)
 	}
-	o := invoke(t, "p total, n, answer.status_code, USER\ncontinue\n", "task", "debug", s.failedTask(), dir, "--python", "python3 -B").Want(t, cli.ExitFailed)
+	o := invoke(t, "p total, n, answer.status_code, USER\ncontinue\n", "task", "replay", s.failedTask(), "--live", dir, "--python", "python3 -B").Want(t, cli.ExitFailed)
 	clitest.Outcome{Stderr: o.Stdout + o.Stderr}.Says(t, "(Pdb) (4711, 0, 404, 'bob')", "set WINDROW_HEADERS_CRM", "set WINDROW_SECRET_KEY",
 		"set WINDROW_CONNECTION_DB to its URL, such as postgres://ann:PASSWORD@127.0.0.1:1/shop")
 }
@@ -311,14 +311,13 @@ func TestCopy_keepsTheOtherParameters(t *testing.T) {
 
 func TestFlags_withoutEffectAreRefused(t *testing.T) {
 	for line, advice := range map[string]string{
-		"dev --arg 1":                                    "--task",
-		"task delete --until 1h --queue=":                "is empty",
-		"workflow run w --param a=1 --param a=2":         "twice",
-		"workflow run w --param a=['b']":                 "not valid JSON",
-		"dev . -- x":                                     "--task",
-		"schedule put s --every 1h --canvas - --queue q": "signatures",
-		"run retry --alone " + clitest.IDA:               "STEP",
-		"task retry --limit 1 " + clitest.IDA:            "either",
+		"dev --arg 1":                            "--task",
+		"task delete --until 1h --queue=":        "is empty",
+		"workflow run w --param a=1 --param a=2": "twice",
+		"workflow run w --param a=['b']":         "not valid JSON",
+		"dev . -- x":                             "--task",
+		"run retry --alone " + clitest.IDA:       "STEP",
+		"task retry --limit 1 " + clitest.IDA:    "either",
 	} {
 		invoke(t, "", strings.Fields(line)...).Want(t, cli.ExitUsage).Says(t, advice)
 	}
@@ -337,7 +336,7 @@ func TestRetry_ofOneItemLeavesTheOthersOpen(t *testing.T) {
 	s.do("run retry "+run+" pay --item 0", "repeats 1 item")
 	s.do("run show --wait 1m "+run, "failed")
 	s.do("status", items[0])
-	s.do("task get "+items[1], "Retried as", run+", step pay")
+	s.do("task show "+items[1], "Retried as", run+", step pay")
 	s.do("task list --state failed", items[1]+"  (replaced)", items[0]+"  fatal")
 	s.do("task retry --dry-run "+items[1], "0 tasks")
 	s.do("task retry --task shop", "retried 1 task", "1 item in all")
@@ -345,19 +344,13 @@ func TestRetry_ofOneItemLeavesTheOthersOpen(t *testing.T) {
 	s.do("run list", "shop@1,shop@2")
 }
 
-func TestPut_resetsNothingSilently(t *testing.T) {
+func TestCommands_explainSurprisingResults(t *testing.T) {
 	s := newShop(t)
 	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","schedule":"@yearly","tasks":{"pay":{"task":".pay"}}}]`)
-	invoke(t, "", "schedule", "put", "bill", "shop.pay", "--every", "1h").Says(t, "starts the workflow")
-	for _, c := range [][3]string{
-		{"schedule put s shop.pay --cron @yearly --kwarg a=1", " --kwarg b=2 --timezone Asia/Tokyo", "removes kwargs.b, timezone."},
-		{"connection put c https://example.com --header A=1", " --header B=2 --module shop", "removes headers.B."},
-		{"webhook put w https://example.com", " --max-attempts 3", "--max-attempts '3'"},
-		{"variable put v 1 -o json", " --description kept", "kept"},
-	} {
-		s.do(c[0] + c[1])
-		s.do(c[0], c[2])
-	}
+	invoke(t, "", "schedule", "set", "bill", "shop.pay", "--every", "1h").Says(t, "starts the workflow")
+	invoke(t, `{"task":"shop.pay"}`, strings.Fields("schedule set s --every 1h --canvas - --queue q")...).Says(t, "inside the canvas")
+	invoke(t, "", "workflow", "run", "shop.bill").Want(t, cli.ExitNotFound).Says(t, "Did you mean bill?")
+	invoke(t, "", "workflow", "show", "bil").Want(t, cli.ExitNotFound).Says(t, "Did you mean bill?")
 	s.do("task list --namespace prdo", `namespace "prdo" has no modules`)
 	s.do("module stop shop")
 	s.do("module list", "(stopped)")

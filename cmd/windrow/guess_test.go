@@ -34,13 +34,16 @@ func TestGuesses_workOrNameTheirFix(t *testing.T) {
 		code int
 		says string
 	}{
-		{"task submit send --countdown 1h --kwarg draft=False --header K:v", cli.ExitOK, ""},
+		{"task submit send --countdown 1h --kwarg draft=false", cli.ExitOK, ""},
+		{"task submit send --kwarg draft=False", cli.ExitUsage, "write false"},
+		{"task submit send --unique-key k", cli.ExitUsage, "--option unique_key=VALUE"},
 		{"task list --task send --state WAITING,running", cli.ExitOK, "mail.send(draft=false)"},
 		{"task submit send --arg to=ann", cli.ExitUsage, "--kwarg NAME=VALUE"},
 		{"task submit send --wait", cli.ExitUsage, "`windrow task run`"},
 		{"workflow run x --logical-date 1", cli.ExitUsage, "--date"},
+		{"workflow run x --rerun 1", cli.ExitUsage, "--copy ID"},
 		{"workflow unpause x", cli.ExitUsage, "resume"},
-		{"backfill start x", cli.ExitUsage, "workflow backfill"},
+		{"backfill start x", cli.ExitUsage, "did you mean create"},
 		{"push - --name other", cli.ExitOK, ""},
 		{"task submit send", cli.ExitRefused, "MODULE.TASK"},
 	} {
@@ -48,24 +51,6 @@ func TestGuesses_workOrNameTheirFix(t *testing.T) {
 			t.Errorf("%s: got %+v, want %s", c.line, got, c.says)
 		}
 	}
-	for _, header := range []string{"X-Key: a:b==", "X-Key=a:b=="} {
-		if got := cli.HeaderPair(header); got != "X-Key=a:b==" {
-			t.Errorf("%s: %s", header, got)
-		}
-	}
-}
-
-func TestRoot_listsFewCommands(t *testing.T) {
-	listed := 0
-	for _, cmd := range newRoot(cli.NewApp(strings.NewReader(""), io.Discard, io.Discard)).Commands() {
-		if cmd.GroupID != "" {
-			listed++
-		}
-	}
-	if listed > 25 {
-		t.Errorf("the help lists %d commands in its groups, and the limit is 25: add yours to an existing command", listed)
-	}
-	invoke(t, "", "workflow", "run", "nightly", "--rerun", clitest.IDA).Want(t, cli.ExitUsage).Says(t, "--copy ID")
 }
 
 func TestPurge_asksOnATerminal(t *testing.T) {
@@ -80,20 +65,17 @@ func TestPurge_asksOnATerminal(t *testing.T) {
 func TestMistakes_nameTheirFix(t *testing.T) {
 	waits := wire.RunTask{WorkflowTaskFields: wire.WorkflowTaskFields{Approval: []byte(`{}`)}}
 	clitest.Canned{
-		"GET /v1/webhooks/alerts":                            wire.Webhook{Name: "alerts", Events: []string{"task.approval_requested"}},
-		"PUT /v1/webhooks/alerts":                            wire.Webhook{Name: "alerts", Events: []string{"task.failure", "run.failed"}},
 		"GET /v1/runs/two":                                   wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}, "pay": waits}},
 		"GET /v1/runs/one":                                   wire.Run{Tasks: map[string]wire.RunTask{"sign": waits, "load": {}}},
 		"GET /v1/tasks/" + clitest.IDA:                       &wire.Problem{Status: 404, Code: wire.CodeNotFound, Detail: "no task " + clitest.IDA},
 		"POST /v1/runs/one/tasks/sign/answer?approved=false": &wire.Problem{Status: 400, Code: wire.CodeInvalidField},
 	}.Serve(t)
 	for command, advice := range map[string]string{
-		"connection add db":             "did you mean put",
-		"webhook put alerts https://x/": "repeat the command with --events 'task.approval_requested'",
-		"run approve two":               "wait for an approval: pay, sign",
-		"run approve one":               "/sign/", // the server does not know the request, and repeats it
-		"run reject one {}":             `windrow run reject one sign '{"FIELD"`,
-		"task get " + clitest.IDA:       "use `windrow run` instead",
+		"connection add db":           "did you mean set",
+		"run approve two":             "so name one: pay, sign",
+		"run approve one":             "/sign/", // the server does not know the request, and repeats it
+		"run approve one {} --reject": `windrow run approve one sign '{"FIELD": VALUE}' --reject`,
+		"task show " + clitest.IDA:    "use `windrow run` instead",
 	} {
 		invoke(t, "", strings.Fields(command)...).Says(t, advice)
 	}
@@ -117,7 +99,7 @@ func TestWrongNames_nameTheirFix(t *testing.T) {
 		"task dismiss " + cause:            "--cause",
 		"workflow run nightly":             "windrow push",
 		"run show nightly":                 "`windrow run list`",
-		"connection put db":                "connection put db URL",
+		"connection set db":                "connection set db URL",
 	} {
 		invoke(t, "", strings.Fields(command)...).Says(t, advice)
 	}

@@ -80,7 +80,7 @@ func TestInitC(t *testing.T) {
 		t.Errorf("it says %q", o.Stdout)
 	}
 	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
-	if err != nil || !strings.Contains(string(readme), "windrow task run --local counter.wasm") {
+	if err != nil || !strings.Contains(string(readme), "windrow push counter.wasm") {
 		t.Errorf("README: %s, %v", readme, err)
 	}
 	none := exec.Command(filepath.Join(dir, "build.sh"))
@@ -99,8 +99,8 @@ func TestInitC(t *testing.T) {
 	if out, err := exec.Command(filepath.Join(dir, "build.sh")).CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("build.sh: %v, %s", err, out)
 	}
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	o = local(t, filepath.Join(dir, "counter.wasm"), "--raw", "one two\nthree", "--logs").Want(t, cli.ExitOK)
+	invoke(t, "", "push", filepath.Join(dir, "counter.wasm")).Want(t, cli.ExitOK)
+	o = invoke(t, "", "task", "run", "counter", "--raw", "one two\nthree", "--logs").Want(t, cli.ExitOK)
 	if strings.TrimSpace(o.Stdout) != `{"bytes":13,"lines":1,"words":3}` || !strings.Contains(o.Stderr, "attempt 1: counted 13 bytes") {
 		t.Errorf("%q %q", o.Stdout, o.Stderr)
 	}

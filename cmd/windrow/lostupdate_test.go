@@ -19,7 +19,7 @@ func TestRoutes_concurrentChangesAllCount(t *testing.T) {
 	for _, step := range []struct {
 		command string
 		left    int
-	}{{"queue route set job%d.* --queue heavy", writers}, {"queue route remove job%d.*", 0}} {
+	}{{"queue route set job%d.* --queue heavy", writers}, {"queue route delete job%d.*", 0}} {
 		var all sync.WaitGroup
 		for i := range writers {
 			all.Go(func() {
@@ -38,9 +38,9 @@ func TestRoutes_concurrentChangesAllCount(t *testing.T) {
 // A proxy lets a rival write between a command's read and its write.
 func TestUpdates_keepTheChangeOfARival(t *testing.T) {
 	for _, c := range []struct{ command, stdin, rival, show string }{
-		{"connection put x https://example.com", "", "connection put x https://example.com --module rival", "connection get x"},
-		{"connection import - --existing skip", `{"x":"https://example.com"}`, "connection put x https://example.com/rival", "connection get x"},
-		{"variable import - --existing skip", `{"x":1}`, "variable put x rival", "variable get x"},
+		{"connection set x https://example.com", "", "connection set x https://example.com --module rival", "connection show x"},
+		{"connection import - --existing skip", `{"x":"https://example.com"}`, "connection set x https://example.com/rival", "connection show x"},
+		{"variable import - --existing skip", `{"x":1}`, "variable set x rival", "variable show x"},
 	} {
 		t.Run(c.command, func(t *testing.T) {
 			n, _ := use(t, &scripted)

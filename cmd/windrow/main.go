@@ -62,7 +62,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	tasks := taskcmd.New(a)
 	workflows := workflowcmd.New(a)
 
-	addGroup(root, "Every day",
+	addGroup(root, "Common commands",
 		code.InitCommand(),
 		code.DevCommand(),
 		code.PushCommand(),
@@ -70,11 +70,11 @@ func newRoot(a *cli.App) *cobra.Command {
 		tasks.TaskCommand(),
 		workflows.WorkflowCommand(),
 		runs.RunCommand(),
+		runs.SignalCommand(),
 		workflows.ScheduleCommand(),
 		status.StatusCommand(),
-		status.TopCommand(),
 	)
-	addGroup(root, "Code and work",
+	addGroup(root, "Modules and jobs",
 		code.ModuleCommand(),
 		code.ImportCommand(),
 		runs.CanvasCommand(),
@@ -90,7 +90,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		settings.QueueCommand(),
 		settings.WebhookCommand(),
 	)
-	addGroup(root, "Access and operation",
+	addGroup(root, "Administration",
 		auth.AuthCommand(),
 		settings.NamespaceCommand(),
 		cluster.ClusterCommand(auth.AuditCommand()),
@@ -135,7 +135,7 @@ func version() string {
 func versionCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
-		Short:   "Print the version of this program",
+		Short:   "Print the version of the CLI",
 		Example: "  windrow version\n  windrow version -o json",
 		Args:    cli.ArgCount(0, 0),
 		RunE: func(*cobra.Command, []string) error {

@@ -17,7 +17,7 @@ func TestMan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{".TH WINDROW-TASK-RUN 1", `\fB\-\-local\fR PATH`, ".SH GLOBAL OPTIONS", `windrow\-task(1)`, ".nf\n"} {
+	for _, want := range []string{".TH WINDROW-TASK-RUN 1", `\fB\-\-queue\fR QUEUE`, ".SH GLOBAL OPTIONS", `windrow\-task(1)`, ".nf\n"} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}

@@ -84,7 +84,7 @@ func TestTaskRunThatFails(t *testing.T) {
 	if !strings.Contains(o.Stdout, `"type":"exit_code"`) {
 		t.Errorf("stdout %q", o.Stdout)
 	}
-	invoke(t, "", "task", "run", "sleep", "--countdown", "1h", "--expires", "10ms").Want(t, cli.ExitFailed).Says(t, "revoked (expired)")
+	invoke(t, "", "task", "run", "sleep", "--countdown", "1h", "--option", "expires=10ms").Want(t, cli.ExitFailed).Says(t, "revoked (expired)")
 }
 
 func TestTaskRunInterrupted(t *testing.T) {
@@ -117,7 +117,7 @@ func TestTaskSubmitAndWait(t *testing.T) {
 	if o := invoke(t, "", "task", "wait", id).Want(t, cli.ExitOK); o.Stdout != "[1]\n" {
 		t.Errorf("wait printed %q", o.Stdout)
 	}
-	if o := invoke(t, "", "task", "get", id, "--wait", "1m", "-o", "json").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, `"result":[1]`) {
+	if o := invoke(t, "", "task", "show", id, "--wait", "1m", "-o", "json").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, `"result":[1]`) {
 		t.Errorf("get printed %q", o.Stdout)
 	}
 }
@@ -238,7 +238,7 @@ func TestUsage(t *testing.T) {
 		says string
 		args []string
 	}{
-		{"usage: windrow task run (MODULE.TASK", []string{"task", "run"}},
+		{"usage: windrow task run MODULE.TASK", []string{"task", "run"}},
 		{`unexpected argument "b"`, []string{"task", "run", "a", "b"}},
 		{"unknown flag", []string{"task", "run", "a", "--nope"}},
 		{"-o yaml", []string{"task", "list", "-o", "yaml"}},
@@ -250,14 +250,14 @@ func TestUsage(t *testing.T) {
 		{"cannot be used together", []string{"task", "run", "a", "--input", "1", "--arg", "1"}},
 		{"priority", []string{"task", "run", "a", "--priority", "12"}},
 		{"--countdown", []string{"task", "run", "a", "--countdown", "soon"}},
-		{"--eta", []string{"task", "run", "a", "--eta", "tomorrow"}},
-		{"--expires", []string{"task", "run", "a", "--expires", "never"}},
+		{"--option eta", []string{"task", "run", "a", "--option", "eta=tomorrow"}},
+		{"did you mean expires?", []string{"task", "run", "a", "--option", "expire=1h"}},
 		{"--memory", []string{"task", "run", "a", "--memory", "lots"}},
-		{"--rate-limit", []string{"task", "run", "a", "--rate-limit", "10"}},
-		{"--retry-backoff: needs --retry", []string{"task", "run", "a", "--retry-backoff", "1s"}},
-		{"jitter", []string{"task", "run", "a", "--retry", "1", "--retry-jitter", "some"}},
-		{"--concurrency-limit: needs", []string{"task", "run", "a", "--concurrency-limit", "2"}},
-		{"ack", []string{"task", "run", "a", "--ack", "never"}},
+		{"--option rate_limit", []string{"task", "run", "a", "--option", "rate_limit=10"}},
+		{"also set retry.max", []string{"task", "run", "a", "--option", "retry.backoff=1s"}},
+		{"jitter", []string{"task", "run", "a", "--retry", "1", "--option", "retry.jitter=some"}},
+		{"also set concurrency_key.key", []string{"task", "run", "a", "--option", "concurrency_key.limit=2"}},
+		{"ack", []string{"task", "run", "a", "--option", "ack=never"}},
 		{"or --batch", []string{"task", "submit"}},
 		{"cannot be used together", []string{"task", "submit", "a", "--batch", "f"}},
 		{"--queue and --batch", []string{"task", "submit", "--batch", "f", "--queue", "q"}},
@@ -265,7 +265,7 @@ func TestUsage(t *testing.T) {
 		{"--state done", []string{"task", "list", "--state", "done"}},
 		{"--since", []string{"task", "list", "--since", "yesterday"}},
 		{"--limit -1", []string{"task", "list", "--limit", "-1"}},
-		{"--wait", []string{"task", "get", clitest.IDA, "--wait", "long"}},
+		{"--wait", []string{"task", "show", clitest.IDA, "--wait", "long"}},
 		{"no such file", []string{"push", "/does/not/exist.wasm"}},
 		{"not a valid module name", []string{"push", "Name With Spaces.py", "--name", "A b"}},
 		{"has no file name", []string{"push", "-"}},
@@ -318,17 +318,17 @@ func TestFollowedLogEndsWithTheTask(t *testing.T) {
 
 func TestReplayDead(t *testing.T) {
 	n := useGuests(t, "fail")
-	text := strings.TrimSpace(invoke(t, "", "task", "submit", "fail", "--queue", "idle", "--max-deliveries", "1").Want(t, cli.ExitOK).Stdout)
+	text := strings.TrimSpace(invoke(t, "", "task", "submit", "fail", "--queue", "idle", "--option", "max_deliveries=1").Want(t, cli.ExitOK).Stdout)
 	id, err := queue.ParseID(text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.Assign(t, id).Lose()
-	if o := invoke(t, "", "queue", "dead", "idle").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, text) {
+	if o := invoke(t, "", "task", "list", "--dead", "--queue", "idle").Want(t, cli.ExitOK); !strings.Contains(o.Stdout, text) {
 		t.Errorf("printed %s", o.Stdout)
 	}
 	invoke(t, "", "task", "retry", "--queue", "idle", "--error-type", "worker_lost").Want(t, cli.ExitOK)
-	if o := invoke(t, "", "queue", "dead", "idle").Want(t, cli.ExitOK); strings.Contains(o.Stdout, text) {
+	if o := invoke(t, "", "task", "list", "--dead", "--queue", "idle").Want(t, cli.ExitOK); strings.Contains(o.Stdout, text) {
 		t.Errorf("still dead: %s", o.Stdout)
 	}
 }

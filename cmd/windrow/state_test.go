@@ -10,8 +10,8 @@ import (
 func TestState(t *testing.T) {
 	useGuests(t)
 	for _, c := range []struct{ args, want string }{
-		{"put cursor 2026-01-31 --task orders.sync", `"2026-01-31"`},
-		{"get cursor --task orders.sync", "2026-01-31\n"},
+		{"set cursor 2026-01-31 --task orders.sync", `"2026-01-31"`},
+		{"show cursor --task orders.sync", "2026-01-31\n"},
 		{"add visits 2", "2"},
 		{"add visits 3", "5"},
 		{"list", "orders.sync"},
@@ -22,7 +22,7 @@ func TestState(t *testing.T) {
 			t.Errorf("%s: exit %d, %q, %q; want %q", c.args, o.Code, o.Stdout, o.Stderr, c.want)
 		}
 	}
-	if o := invoke(t, "", "state", "get", "visits"); o.Code != cli.ExitNotFound {
+	if o := invoke(t, "", "state", "show", "visits"); o.Code != cli.ExitNotFound {
 		t.Errorf("a deleted key: %+v", o)
 	}
 	if o := invoke(t, "", "state", "add", "visits", "0.5"); o.Code != cli.ExitUsage {

@@ -26,53 +26,47 @@ func TestSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	ok("", "3 variables", "variable", "import", file)
-	ok("", "{\"n\":1}\n", "variable", "get", "b")
-	ok("", `{"value":1,"other":2}`, "variable", "get", "c")
-	ok("", "", "variable", "put", "a", "0042", "--text")
-	ok("two\nlines", "", "variable", "put", "d", "-")
-	ok("", "two\nlines\n", "variable", "get", "d")
-	ok("", "0042\n", "variable", "get", "a")
+	ok("", "{\"n\":1}\n", "variable", "show", "b")
+	ok("", `{"value":1,"other":2}`, "variable", "show", "c")
+	ok("", "", "variable", "set", "a", "0042", "--text")
+	ok("two\nlines", "", "variable", "set", "d", "-")
+	ok("", "two\nlines\n", "variable", "show", "d")
+	ok("", "0042\n", "variable", "show", "a")
 	ok("", "0 variables", "variable", "import", file, "--existing", "skip")
-	copied := filepath.Join(t.TempDir(), "copy.json")
-	ok("", "", "variable", "export", copied)
-	ok("", "4 variables", "variable", "import", copied, "--namespace", other)
-	ok("", `"description":"why"`, "variable", "get", "b", "-o", "json", "--namespace", other)
+	ok(invoke(t, "", "variable", "list", "-o", "json").Stdout, "4 variables", "variable", "import", "-", "--namespace", other)
+	ok("", `"description":"why"`, "variable", "show", "b", "-o", "json", "--namespace", other)
 	if o := invoke(t, "", "variable", "import", file, "--existing", "fail"); o.Code != cli.ExitUsage {
 		t.Errorf("%+v", o)
 	}
 	ok("", "", "variable", "delete", "a")
-	if o := invoke(t, "", "variable", "get", "a"); o.Code != cli.ExitNotFound {
+	if o := invoke(t, "", "variable", "show", "a"); o.Code != cli.ExitNotFound {
 		t.Errorf("%+v", o)
 	}
-	ok("hunter2\n", "", "secret", "put", "github")
+	ok("hunter2\n", "", "secret", "set", "github")
 	ok("", "github", "secret", "list")
-	ok("t0ken\n", "https://api.github.com", "connection", "put", "github", "https://api.github.com", "--token-file", "-", "--header", "X-A=b", "--extra",
+	ok("t0ken\n", "https://api.github.com", "connection", "set", "github", "https://api.github.com", "--token-file", "-", "--header", "X-A=b", "--extra",
 		`{"a":1}`)
-	ok("", `"token":"***"`, "connection", "get", "github", "-o", "json")
-	ok("{}", "", "connection", "put", "github", "https://api.github.com", "--no-secrets", "--query", "project=k3y", "--google-key-file", "-")
-	ok("", `"extra":{"keyfile_dict":"***","query":"***"}`, "connection", "get", "github", "-o", "json")
+	ok("", `"token":"***"`, "connection", "show", "github", "-o", "json")
+	ok("{}", "", "connection", "set", "github", "https://api.github.com", "--unset", "token,headers,extra.a", "--query", "project=k3y", "--google-key-file", "-")
+	ok("", `"extra":{"keyfile_dict":"***","query":"***"}`, "connection", "show", "github", "-o", "json")
 	ok("", "", "connection", "delete", "github")
 
-	ok("postgresql://etl:p4ss@db.example.com/shop\n", "connection warehouse: db.example.com", "connection", "put", "warehouse", "-")
-	ok("", "", "connection", "put", "closed", "postgresql://etl@localhost:4/shop")
+	ok("postgresql://etl:p4ss@db.example.com/shop\n", "connection warehouse: db.example.com", "connection", "set", "warehouse", "-")
+	ok("", "", "connection", "set", "closed", "postgresql://etl@localhost:4/shop")
 	invoke(t, "", "connection", "test", "closed").Want(t, cli.ExitFailed).Says(t, "refused the connection") // a single node on loopback reaches its machine
-	if o := invoke(t, "", "connection", "put", "cache", "redis://:p4ss@cache"); o.Code != cli.ExitOK || !strings.Contains(o.Stderr, "history") {
+	if o := invoke(t, "", "connection", "set", "cache", "redis://:p4ss@cache"); o.Code != cli.ExitOK || !strings.Contains(o.Stderr, "history") {
 		t.Errorf("%+v", o)
 	}
-	if o := invoke(t, "", "connection", "put", "cache", "redis://cache", "--ask-password"); o.Code != cli.ExitUsage || !strings.Contains(o.Stderr, "--password-file") {
+	if o := invoke(t, "", "connection", "set", "cache", "redis://cache", "--ask-password"); o.Code != cli.ExitUsage || !strings.Contains(o.Stderr, "--password-file") {
 		t.Errorf("%+v", o)
 	}
-	copied = filepath.Join(t.TempDir(), "connections.json")
-	ok("", "", "connection", "export", copied)
-	ok("", "imported", "connection", "import", copied, "--namespace", other)
-	ok("", `"schema":"shop"`, "connection", "get", "warehouse", "-o", "json", "--namespace", other)
 	ok("AIRFLOW_CONN_WAREHOUSE=mysql://db\n", "exists", "connection", "import", "-", "--existing", "skip")
 	if o := invoke(t, `{"cloud":{"conn_type":"google_cloud_platform"},"shop":"mysql://db"}`, "connection", "import", "-"); o.Code != cli.ExitFailed ||
 		!strings.Contains(o.Stdout, "tasks cannot use the type") ||
 		!strings.Contains(o.Stderr, "1 of 2") {
 		t.Errorf("%+v", o)
 	}
-	ok("", "mysql", "connection", "get", "shop")
+	ok("", "mysql", "connection", "show", "shop")
 }
 
 func TestConnectionTest_showsTLSAndWarnings(t *testing.T) {

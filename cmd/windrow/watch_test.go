@@ -53,7 +53,7 @@ func TestGetShowsProgress(t *testing.T) {
 	invoke(t, "", "push", "--name", "bar", wasmFile(t, "noop")).Want(t, cli.ExitOK)
 	id := strings.TrimSpace(invoke(t, "", "task", "submit", "bar").Want(t, cli.ExitOK).Stdout)
 	testnode.Poll(t, "the progress", func() error {
-		if o := invoke(t, "", "task", "get", id).Want(t, cli.ExitOK); !strings.Contains(o.Stdout, "██████████░░░░░░░░░░  50 %  1/2  mails") {
+		if o := invoke(t, "", "task", "show", id).Want(t, cli.ExitOK); !strings.Contains(o.Stdout, "██████████░░░░░░░░░░  50 %  1/2  mails") {
 			return errors.New(o.Stdout)
 		}
 		return nil

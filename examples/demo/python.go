@@ -115,7 +115,7 @@ func (d *demo) saga(ctx context.Context) error {
 	}
 	d.node.kill()
 	return d.step(`killed, started again, signal "paid": it continues at its line`, func() error {
-		if err := errors.Join(d.node.start(ctx), d.cli(ctx, "task", "signal", trip.ID, "paid")); err != nil {
+		if err := errors.Join(d.node.start(ctx), d.cli(ctx, "signal", trip.ID, "paid")); err != nil {
 			return err
 		}
 		results, err := d.collect(ctx, []string{trip.ID})

@@ -64,7 +64,7 @@ func (r *Records) open(ctx context.Context, t *queue.Detail, failed bool, use fu
 		return submit.Refuse(wire.CodeConflict, "task %s has no failed attempt to replay: its state is %s", t.ID, t.State)
 	}
 	return submit.Refuse(wire.CodeConflict, "the failure of task %s has no record, as after a timeout, a lost worker or much data, or in a command module: "+
-		"run it on your machine with windrow task debug, or in the cluster with windrow task retry", t.ID)
+		"run it on your machine with windrow task replay --live, or in the cluster with windrow task retry", t.ID)
 }
 
 // Failed implements tasks.Records.

@@ -88,9 +88,9 @@ for team in sales reports; do
     windrow task run jobs.fail || true
     windrow workflow run morning --wait
     windrow task submit hello.greet --arg later --countdown 24h
-    windrow schedule put nightly hello.greet --cron '0 2 * * *' --arg night
-    printf %s "password of $team" | windrow secret put database --file -
-    windrow variable put region $team
+    windrow schedule set nightly hello.greet --cron '0 2 * * *' --arg night
+    printf %s "password of $team" | windrow secret set database --file -
+    windrow variable set region $team
 done
 . windrow-cluster/admin.env
 """

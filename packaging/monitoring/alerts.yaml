@@ -68,7 +68,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The queue {{ $labels.queue }} has {{ $value }} dead letters"
-          description: These tasks lost too many workers. `windrow queue dead {{ $labels.queue }}` shows them. Namespace {{ $labels.namespace }}.
+          description: These tasks lost too many workers. `windrow task list --dead --queue {{ $labels.queue }}` shows them. Namespace {{ $labels.namespace }}.
       - alert: WindrowQuotaNearlyUsed
         expr: max by (job, namespace, quota) (windrow_quota_used / windrow_quota_limit) > 0.9
         for: 10m
@@ -81,7 +81,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} could not deliver webhook events for a day, and dropped them"
-          description: "`windrow webhook deliveries` shows the errors."
+          description: "`windrow webhook show` shows the errors."
       - alert: WindrowRequestsFail
         expr: |
           sum by (job) (rate(windrow_http_requests_total{code=~"5.."}[5m]))

@@ -8,12 +8,11 @@ import (
 )
 
 // This file declares the options of a call. A field with its tags and its comment is the only declaration of an option:
-// decoding, limits, defaults, routes, OpenAPI, CLI flags, the types of the SDKs and the docs follow from it.
+// decoding, limits, defaults, routes, OpenAPI, the CLI's --option, the types of the SDKs and the docs follow from it.
 // CONTRIBUTING.md has the recipe for adding one.
 //
-// Field describes most tags. Three more are only for options:
+// Field describes most tags. These are only for options:
 //
-//	flag:"name"     the CLI flag, if it is not the option's name with dashes; "-" for none
 //	docs:"#anchor"  where docs/tasks.md links the option to
 //	sdk:"-"         the SDKs for writing tasks do not offer the option
 //	sdk:"positive"  they reject a duration of 0
@@ -32,14 +31,14 @@ type Call struct {
 
 	// Argv lists the arguments for a command after its own name, such as ["--width", "80"]. They can have 32 KiB in
 	// total. An empty list overrides the module's default. In workflows, they can contain expressions.
-	Argv []string `json:"argv,omitzero" scope:"task" max:"1000" flag:"-" sdk:"-"`
+	Argv []string `json:"argv,omitzero" scope:"task" max:"1000" sdk:"-"`
 	// Files are the files that the task finds in /tmp, as names with the digests of blobs. A command also receives the
 	// one named "stdin" as its stdin.
-	Files map[string]string `json:"files,omitempty" scope:"call" max:"256" flag:"-" docs:"files.md"`
+	Files map[string]string `json:"files,omitempty" scope:"call" max:"256" docs:"files.md"`
 	// Outputs lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing.
 	Outputs []string `json:"outputs,omitzero" scope:"task" max:"256" docs:"files.md#keep-outputs"`
 	// Env lists the environment variables of a command. They can have 32 KiB in total.
-	Env map[string]string `json:"env,omitzero" scope:"task" max:"256" flag:"-" sdk:"-" docs:"files.md#environment-variables"`
+	Env map[string]string `json:"env,omitzero" scope:"task" max:"256" sdk:"-" docs:"files.md#environment-variables"`
 	// ExitCodes lists the exit codes with which a command succeeds.
 	ExitCodes []int `json:"exit_codes,omitzero" scope:"task" max:"256" default:"[0]" sdk:"-" docs:"files.md#exit-codes-and-stdout"`
 
@@ -77,7 +76,7 @@ type Call struct {
 
 	// ID is an id of your choice for the task, with up to 255 printable ASCII characters and
 	// without "/". All requests accept it instead of the task's own id.
-	ID string `json:"id,omitempty" scope:"call" flag:"-" docs:"#ids-of-your-choice"`
+	ID string `json:"id,omitempty" scope:"call" docs:"#ids-of-your-choice"`
 	// IdempotencyKey makes the call safe to repeat: for 24 hours, the same key returns the same task. The header
 	// Idempotency-Key overrides it.
 	IdempotencyKey string `json:"idempotency_key,omitempty" scope:"call" max:"512" docs:"#idempotency"`
@@ -101,9 +100,9 @@ type Call struct {
 	PoolSlots *int `json:"pool_slots,omitempty" scope:"task" range:"1,2147483647" default:"1"`
 
 	// Link lists the callbacks that run with the task's result.
-	Link []Canvas `json:"link,omitzero" scope:"group" max:"1000" flag:"-"`
+	Link []Canvas `json:"link,omitzero" scope:"group" max:"1000"`
 	// LinkError lists the callbacks that run with the task's error.
-	LinkError []Canvas `json:"link_error,omitzero" scope:"group" max:"1000" flag:"-"`
+	LinkError []Canvas `json:"link_error,omitzero" scope:"group" max:"1000"`
 
 	// IgnoreResult stores the task's state but not its result.
 	IgnoreResult *bool `json:"ignore_result,omitempty" scope:"task" default:"false"`
@@ -111,13 +110,13 @@ type Call struct {
 	ResultTTL *Duration `json:"result_ttl,omitempty" scope:"task" default:"24h" sdk:"positive"`
 
 	// Immutable keeps a call in a canvas from receiving the previous result.
-	Immutable bool `json:"immutable,omitempty" scope:"call" default:"false" flag:"-" sdk:"-"`
+	Immutable bool `json:"immutable,omitempty" scope:"call" default:"false" sdk:"-"`
 	// Version is the version of the module, instead of the newest. It is fixed when you submit the task.
 	Version int `json:"version,omitempty" scope:"call" range:"1,2147483647"`
 	// Labels are your own names and values, by which you can list and revoke tasks.
-	Labels map[string]string `json:"labels,omitempty" scope:"task" max:"64" flag:"label" docs:"#labels"`
+	Labels map[string]string `json:"labels,omitempty" scope:"task" max:"64" docs:"#labels"`
 	// Headers are your own values, which are stored with the task.
-	Headers json.RawMessage `json:"headers,omitempty" scope:"call" as:"object" flag:"-"`
+	Headers json.RawMessage `json:"headers,omitempty" scope:"call" as:"object"`
 	// Shadow is the name that lists and events show instead of the task's name.
 	Shadow string `json:"shadow,omitempty" alias:"display_name" scope:"call" max:"256"`
 	// Redact lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN.
@@ -127,10 +126,10 @@ type Call struct {
 	Expected []string `json:"expected,omitzero" alias:"expected_errors" scope:"task" max:"100" sdk:"errors"`
 	// Stdin is the form in which a command receives Input: "raw" passes a string as plain text, and "base64" passes the
 	// decoded bytes.
-	Stdin string `json:"stdin,omitempty" scope:"task" enum:"json,raw,base64" default:"json" flag:"-" sdk:"-"`
+	Stdin string `json:"stdin,omitempty" scope:"task" enum:"json,raw,base64" default:"json" sdk:"-"`
 	// Output is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and
 	// otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes.
-	Output string `json:"output,omitempty" scope:"task" enum:"auto,json,text,base64,file" default:"auto" flag:"stdout" sdk:"-" docs:"modules.md#broken-json"`
+	Output string `json:"output,omitempty" scope:"task" enum:"auto,json,text,base64,file" default:"auto" sdk:"-" docs:"modules.md#broken-json"`
 }
 
 // Options returns the options of a call that have at least the given scope.
@@ -276,7 +275,7 @@ type ConcurrencyKey struct {
 	// Key is a key whose tasks run one at a time, or up to the concurrency limit.
 	Key string `json:"key" wire:"shorthand" max:"512"`
 	// Limit is the number of tasks with the concurrency key that can run at the same time.
-	Limit int `json:"limit,omitempty" range:"1,1000000" default:"1" flag:"concurrency-limit"`
+	Limit int `json:"limit,omitempty" range:"1,1000000" default:"1"`
 }
 
 func (ConcurrencyKey) example() string { return `a string, or {"key": …, "limit": …}` }

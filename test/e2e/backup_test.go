@@ -278,7 +278,7 @@ func TestRestore_withReplaceKeepsTokensAndAuditLog(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "windrow.backup")
 	mustCLI(t, nodes, "cluster", "backup", file)
 	mustCLI(t, nodes, "auth", "token", "revoke", "leaked")
-	mustCLI(t, nodes, "variable", "put", "later", "1")
+	mustCLI(t, nodes, "variable", "set", "later", "1")
 	fresh := a.createToken("fresh", "viewer", "default")
 	mustCLI(t, nodes, "cluster", "restore", "--replace", file)
 	for token, status := range map[string]int{leaked.text: 401, fresh.text: 404} {

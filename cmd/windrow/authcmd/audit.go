@@ -1,7 +1,6 @@
 package authcmd
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,12 +20,12 @@ import (
 func (g *Group) AuditCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "audit",
-		Short: "Show who changed what, and check that nothing is missing",
+		Short: "List and verify the audit log",
 		Example: `  windrow cluster audit list --search ann --since 7d
-  windrow cluster audit export > audit.ndjson
+  windrow cluster audit list --limit 0 -o json > audit.json
   windrow cluster audit verify`,
 	})
-	cmd.AddCommand(g.auditList(), g.auditExport(), g.auditVerify())
+	cmd.AddCommand(g.auditList(), g.auditVerify())
 	return cmd
 }
 
@@ -41,7 +40,7 @@ func (g *Group) auditList() *cobra.Command {
 	limit := 50
 	cmd := &cobra.Command{
 		Use:     "list",
-		Short:   "List changes and refused requests, newest first",
+		Short:   "List changes and rejected requests, newest first",
 		Example: "  windrow cluster audit list --search /v1/tokens",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
@@ -64,42 +63,14 @@ func (g *Group) auditList() *cobra.Command {
 	return cmd
 }
 
-func (g *Group) auditExport() *cobra.Command {
-	var f windrow.AuditFilter
-	cmd := &cobra.Command{
-		Use:     "export",
-		Short:   "Write the audit log as lines of JSON, newest first",
-		Long:    "Write the audit log as lines of JSON, newest first. Without filters, windrow cluster audit verify can check the file.",
-		Example: "  windrow cluster audit export > audit.ndjson",
-		Args:    cli.ArgCount(0, 0),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			out := bufio.NewWriter(g.app.Out)
-			for r, err := range c.Audit.List(cmd.Context(), f) {
-				if err != nil {
-					return errors.Join(err, out.Flush())
-				}
-				line, err := json.Marshal(&r)
-				if err != nil {
-					return err
-				}
-				_, _ = out.Write(append(line, '\n')) // Flush returns the error
-			}
-			return out.Flush()
-		}),
-	}
-	auditFlags(cmd, &f)
-	return cmd
-}
-
 func (g *Group) auditVerify() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify [FILE]",
 		Short: "Check that no entry of the audit log was changed or removed",
-		Long: `Check that no entry of the audit log was changed or removed. The hash of each entry covers the
-entry before, so you only have to keep the newest hash in a safe place to prove later that the log still
-leads to it. With FILE, check an exported log. The
-token needs access to all namespaces.`,
-		Example: "  windrow cluster audit verify\n  windrow cluster audit verify audit.ndjson",
+		Long: `Check that no entry of the audit log was changed or removed. The entries form a hash chain,
+so if you store the latest hash somewhere safe, you can prove later that the log is intact.
+Pass FILE to check an exported log. Your token needs access to all namespaces.`,
+		Example: "  windrow cluster audit verify\n  windrow cluster audit verify audit.json",
 		Args:    cli.ArgCount(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -119,14 +90,27 @@ token needs access to all namespaces.`,
 	}
 }
 
-// readAudit reads an exported log.
+// readAudit reads the JSON array that audit list prints, one record at a time.
 func readAudit(from io.Reader) iter.Seq2[wire.AuditRecord, error] {
 	return func(yield func(wire.AuditRecord, error) bool) {
-		for d := json.NewDecoder(from); ; {
+		damaged := cli.FailCheck(errors.New("the file is not a complete export: create one with windrow cluster audit list --limit 0 -o json"))
+		d := json.NewDecoder(from)
+		if start, err := d.Token(); err != nil || start != json.Delim('[') {
+			yield(wire.AuditRecord{}, damaged)
+			return
+		}
+		for d.More() {
 			var r wire.AuditRecord
-			if err := d.Decode(&r); errors.Is(err, io.EOF) || !yield(r, err) || err != nil {
+			if d.Decode(&r) != nil {
+				yield(r, damaged)
 				return
 			}
+			if !yield(r, nil) {
+				return
+			}
+		}
+		if _, err := d.Token(); err != nil {
+			yield(wire.AuditRecord{}, damaged)
 		}
 	}
 }

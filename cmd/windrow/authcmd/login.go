@@ -44,9 +44,9 @@ func (g *Group) loginCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "login",
 		Short: "Sign in with the browser",
-		Long: `Sign in with the browser, at the OpenID Connect provider of the cluster. There, enter the code
-that this command shows. Further commands for the same server use this sign-in until it expires,
-unless they have a token.`,
+		Long: `Sign in to the cluster's OpenID Connect provider in your browser, and enter the code that
+this command prints. Later commands for the same server use this session until it expires,
+unless you pass a token.`,
 		Example: `  windrow auth login
   windrow auth login --device   # on a machine without a browser`,
 		Args: cli.ArgCount(0, 0),
@@ -63,7 +63,7 @@ unless they have a token.`,
 				return err
 			}
 			if provider == "" {
-				return cli.WithHint(errors.New("nobody can sign in at this cluster"), "Use a token, or start the servers with --oidc-issuer.")
+				return cli.WithHint(errors.New("this cluster has no single sign-on"), "Use a token, or start the servers with --oidc-issuer.")
 			}
 			text := windrow.NewToken()
 			sign := g.signInWithBrowser
@@ -142,7 +142,7 @@ func (g *Group) logoutCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "logout",
 		Short:   "End the sign-in of windrow auth login",
-		Long:    "End the sign-in of windrow auth login, and revoke its token. Other tokens stay.",
+		Long:    "Sign out and revoke the token of your session. Other tokens remain valid.",
 		Example: "  windrow auth logout",
 		Args:    cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -129,8 +129,8 @@ namespaces; cluster_admin does everything; metrics only reads /metrics, for Prom
 	f := cmd.Flags()
 	f.StringVar(&settings.Role, "role", "", "`ROLE`: "+strings.Join(roles, ", "))
 	f.StringSliceVar(&settings.Namespaces, "namespaces", nil, "`NAMESPACES` that the token gives access to, '*' for all (default: the value of --namespace)")
-	f.StringSliceVar(&settings.Rights, "allow", nil, "`RIGHTS` in addition to the role: upload, connections, records")
-	f.StringVar(&expires, "expires", "", "`TIME` from which the token no longer works, or a duration such as 90d")
+	f.StringSliceVar(&settings.Rights, "allow", nil, "`PERMISSIONS` to grant in addition to the role: upload, connections, records")
+	f.StringVar(&expires, "expires", "", "`TIME` when the token expires, or a duration such as 90d")
 	cli.Complete(cmd, "role", roles...)
 	cli.Complete(cmd, "allow", "upload", "connections", "records")
 	return cmd
@@ -140,7 +140,7 @@ func (g *Group) tokenList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List tokens",
-		Long:    "List the tokens that allow no more than yours. LAST USED can be up to 10 minutes old.",
+		Long:    "List the tokens whose permissions do not exceed yours. LAST USED can be up to 10 minutes old.",
 		Example: "  windrow auth token list",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
@@ -165,11 +165,11 @@ func (g *Group) tokenRevoke() *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke TOKEN",
 		Short: "Revoke a token by its name or id",
-		Long: `Revoke a token by its name or id. All nodes refuse it within a second, and end its open streams.
-This also revokes the tokens that it has created.
+		Long: `Revoke a token by its name or id. Within a second, all nodes reject it and close its open
+streams. This also revokes the tokens that it has created.
 
-With the name of a person, this ends all their sign-ins and the tokens that they have created.
-They can sign in again until the provider refuses them.`,
+If you name a user, this ends all their sessions and revokes the tokens that they created.
+They can sign in again unless you also disable them at the identity provider.`,
 		Example:           "  windrow auth token revoke ci\n  windrow auth token revoke ann@example.com",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(tokenNames),

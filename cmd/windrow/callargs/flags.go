@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -18,52 +19,169 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Flags contains the flags for the options of a call.
+// Flags contains the flags for the arguments and options of a call.
 type Flags struct {
+	Argv       []string // arguments after -- on the command line; nil without --
+	Input, Raw string
+	Files      Files
+
+	set          *pflag.FlagSet
+	scope        wire.Scope
 	args, kwargs []string
-	Argv         []string // arguments after -- on the command line; nil without --
-	Input, Raw   string
-	Files        Files
-	env, headers []string
-	options      []optionFlags
+	options      []string // values of --option
+	env, labels  map[string]string
 }
 
-// Add defines the flags for the arguments and options of a call.
-func (c *Flags) Add(cmd *cobra.Command) {
+// AddFlags defines all flags of a call.
+func AddFlags(a *cli.App, cmd *cobra.Command, flags *Flags) {
+	flags.AddArguments(cmd)
+	flags.AddOptions(a, cmd, wire.ScopeCall)
+}
+
+// AddArguments defines the flags for the input of a call, and accepts the program's arguments after --.
+func (c *Flags) AddArguments(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.SortFlags = false
-	f.StringArrayVar(&c.args, "arg", nil, "positional argument `VALUE`, as JSON or as text without quotes; repeatable")
+	f.StringArrayVar(&c.args, "arg", nil, "positional argument: a `VALUE` in JSON, or plain text for a string; repeatable")
 	f.StringArrayVar(&c.kwargs, "kwarg", nil, "keyword argument as `NAME=VALUE`; repeatable")
-	f.StringVar(&c.Input, "input", "", "whole input as `JSON`, @FILE to read it from a file, - for standard input")
-	f.StringVar(&c.Raw, "raw", "", "`TEXT` to pass to the task's stdin unchanged, @FILE to read it from a file, - for standard input")
+	f.StringVar(&c.Input, "input", "", "the whole input as `JSON`, @FILE to read a file, - for standard input")
+	f.StringVar(&c.Raw, "raw", "", "`DATA` to pass to a command's stdin unchanged, @FILE to read a file, - for standard input")
 	c.Files.Add(cmd)
-	f.StringArrayVar(&c.env, "env", nil, "environment variable of a command as `NAME=VALUE`; repeatable")
-	f.StringArrayVar(&c.headers, "header", nil, "header as `NAME=VALUE`; repeatable")
-	c.AddOptions(cmd, wire.ScopeCall)
-}
-
-// AddOptions defines only the flags for the options that have at least the given scope.
-func (c *Flags) AddOptions(cmd *cobra.Command, scope wire.Scope) {
-	for _, option := range wire.Options(scope) {
-		if option.Tag.Get("flag") != "-" {
-			c.options = append(c.options, addOption(cmd, &option))
-		}
-	}
+	cli.PairsVar(f, &c.env, "env", "environment variable of a command as `NAME=VALUE`")
+	c.TakeArgv(cmd)
 }
 
 // Refuse returns an error if a command that makes no call has the flags of one. advice says what to do.
-func (c *Flags) Refuse(cmd *cobra.Command, advice string) (err error) {
-	var own cobra.Command
-	new(Flags).Add(&own)
-	if len(c.Argv) > 0 {
-		err = cli.Usagef("the arguments after -- are for a task: %s", advice)
+func (c *Flags) Refuse(stdin io.Reader, advice string) error {
+	u, err := c.Update(stdin)
+	if err != nil {
+		return err
 	}
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if own.Flags().Lookup(f.Name) != nil {
-			err = cli.Usagef("--%s is for a task: %s", f.Name, advice)
+	if len(c.Files.given) > 0 {
+		return cli.Usagef("--file applies to a task: %s", advice)
+	}
+	if flag := u.FirstFlag(); flag != "" {
+		return cli.Usagef("%s applies to a task: %s", flag, advice)
+	}
+	return nil
+}
+
+// Update returns the fields of a call that the flags name, without its files. Every error is a usage error.
+func (c *Flags) Update(stdin io.Reader) (*Update, error) {
+	u := &Update{}
+	p := &cli.FlagParser{}
+	c.readArguments(p, u, stdin)
+	c.readOptions(p, u)
+	return u, p.Err
+}
+
+// UpdateWithFiles is like Update, and also uploads the files.
+func (c *Flags) UpdateWithFiles(ctx context.Context, a *cli.App) (*Update, error) {
+	u, err := c.Update(a.In)
+	if err != nil {
+		return nil, err
+	}
+	digests, err := c.Files.Upload(ctx, a)
+	u.setAll("--file", "files", digests)
+	return u, err
+}
+
+// Call returns the call that the flags describe, without its files. Every error is a usage error.
+func (c *Flags) Call(task string, stdin io.Reader) (call wire.Call, err error) {
+	u, err := c.Update(stdin)
+	fields := cli.Object{}
+	fields.Set("task", task)
+	if err = errors.Join(u.Apply(fields), err); err != nil {
+		return call, err
+	}
+	err = fields.Decode(&call)
+	if u.kwargs != nil {
+		call.Kwargs = u.kwargs
+	}
+	return call, err
+}
+
+// CallWithFiles is like Call, and also uploads the files.
+func (c *Flags) CallWithFiles(ctx context.Context, a *cli.App, task string) (wire.Call, error) {
+	call, err := c.Call(task, a.In)
+	if err == nil {
+		call.Files, err = c.Files.Upload(ctx, a)
+	}
+	return call, err
+}
+
+// namedValue matches a positional argument that was probably meant as a keyword argument.
+var namedValue = regexp.MustCompile(`^[a-z_][a-z0-9_]*=[^=]`)
+
+// readArguments adds the input of the call to an update.
+func (c *Flags) readArguments(p *cli.FlagParser, u *Update, stdin io.Reader) {
+	if c.Argv != nil {
+		u.set("an argument after --", "argv", c.Argv)
+	}
+	u.setAll("--env", "env", c.env)
+	hasInput, hasRaw, hasArgs := c.set.Changed("input"), c.set.Changed("raw"), len(c.args)+len(c.kwargs) > 0
+	switch {
+	case hasInput && hasRaw, hasArgs && (hasInput || hasRaw):
+		p.Add(cli.Usagef("--input, --raw, and --arg with --kwarg cannot be used together"))
+	case hasInput:
+		text, err := cli.FlagText("input", c.Input, stdin)
+		if err == nil && !json.Valid(text) {
+			err = cli.NotJSON("--input", string(text))
 		}
-	})
-	return err
+		p.Add(err)
+		if err == nil {
+			u.replaces = []string{"args", "kwargs", "stdin"}
+			u.set("--input", "input", json.RawMessage(text))
+		}
+	case hasRaw:
+		data, err := cli.FlagBytes("raw", c.Raw, stdin)
+		p.Add(err)
+		u.replaces = []string{"args", "kwargs"}
+		if utf8.Valid(data) {
+			u.set("--raw", "input", string(data))
+			u.set("--raw", "stdin", "raw")
+		} else {
+			u.set("--raw", "input", data)
+			u.set("--raw", "stdin", "base64")
+		}
+	case hasArgs:
+		u.replaces = []string{"input", "stdin"}
+		c.readArgs(p, u)
+		c.readKwargs(p, u)
+	}
+}
+
+func (c *Flags) readArgs(p *cli.FlagParser, u *Update) {
+	var values []json.RawMessage
+	for i, text := range c.args {
+		what := fmt.Sprintf("--arg number %d", i+1)
+		value, err := cli.ParseValue(what, text)
+		if err == nil && namedValue.MatchString(text) {
+			err = cli.Usagef(`%s has a name: use --kwarg NAME=VALUE, or quote the string, as in '"a=b"'`, what)
+		}
+		p.Add(err)
+		values = append(values, value)
+	}
+	if values != nil {
+		u.set("--arg", "args", values)
+	}
+}
+
+func (c *Flags) readKwargs(p *cli.FlagParser, u *Update) {
+	var members []string
+	for _, pair := range c.kwargs {
+		name, text, ok := strings.Cut(pair, "=")
+		if !ok || name == "" {
+			p.Add(cli.Usagef("--kwarg %s: use NAME=VALUE", pair))
+			continue
+		}
+		value, err := cli.ParseValue("--kwarg "+name, text)
+		p.Add(err)
+		u.set("--kwarg", "kwargs."+name, value)
+		members = append(members, string(windrow.JSON(name))+":"+string(value))
+	}
+	if members != nil {
+		u.kwargs = json.RawMessage("{" + strings.Join(members, ",") + "}")
+	}
 }
 
 // TakeArgv allows -- and the program's arguments at the end of the command
@@ -87,113 +205,6 @@ func (c *Flags) TakeArgv(cmd *cobra.Command) {
 	}
 }
 
-// Call returns the call that the flags describe, without its files. Every error is a usage error
-// that names the flag.
-func (c *Flags) Call(task string, stdin io.Reader) (wire.Call, error) {
-	call := wire.Call{Task: task, Argv: c.Argv}
-	p := &cli.FlagParser{}
-	for _, option := range c.options {
-		option.apply(p, &call)
-	}
-	c.values(p, &call, stdin)
-	if len(c.env) > 0 {
-		call.Env = p.Pairs("env", c.env, nil)
-	}
-	if p.Err != nil {
-		return call, p.Err
-	}
-	return call, check(call)
-}
-
-// CallWithFiles works like Call, and also uploads the files.
-func (c *Flags) CallWithFiles(ctx context.Context, a *cli.App, task string) (wire.Call, error) {
-	call, err := c.Call(task, a.In)
-	if err == nil {
-		call.Files, err = c.Files.Upload(ctx, a)
-	}
-	return call, err
-}
-
-// values sets the arguments of the call.
-func (c *Flags) values(p *cli.FlagParser, call *wire.Call, stdin io.Reader) {
-	if c.Input != "" && c.Raw != "" || c.Input+c.Raw != "" && len(c.args)+len(c.kwargs) > 0 {
-		p.Add(cli.Usagef("--input, --raw, and --arg with --kwarg cannot be used together"))
-		return
-	}
-	args := make([]string, len(c.args))
-	for i, a := range c.args {
-		value, ok := cli.JSONOrText(a)
-		if !ok {
-			p.Add(cli.NotJSON(fmt.Sprintf("--arg number %d", i+1), a))
-		} else if cli.NamedValue.MatchString(a) {
-			p.Add(cli.Usagef(`--arg number %d has a name: use --kwarg NAME=VALUE, or quote a text, as in '"a=b"'`, i+1))
-		}
-		args[i] = value
-	}
-	if len(args) > 0 {
-		call.Args = json.RawMessage("[" + strings.Join(args, ",") + "]")
-	}
-	call.Kwargs = object(p, "kwarg", c.kwargs)
-	for i, h := range c.headers {
-		c.headers[i] = cli.HeaderPair(h)
-	}
-	call.Headers = object(p, "header", c.headers)
-	switch {
-	case c.Input != "":
-		text, err := cli.FlagValue("input", c.Input, stdin)
-		if err == nil && !json.Valid(text) {
-			err = cli.NotJSON("--input", string(text))
-		}
-		p.Add(err)
-		call.Input = text
-	case c.Raw != "":
-		text, err := cli.FlagValue("raw", c.Raw, stdin)
-		p.Add(err)
-		call.Input, call.Stdin = windrow.JSON(string(text)), "raw"
-		if !utf8.Valid(text) {
-			call.Input, call.Stdin = windrow.JSON(text), "base64"
-		}
-	}
-}
-
-// object builds a JSON object from NAME=VALUE pairs in their order.
-func object(p *cli.FlagParser, flag string, pairs []string) json.RawMessage {
-	if len(pairs) == 0 {
-		return nil
-	}
-	var members []string
-	seen := map[string]bool{}
-	for _, pair := range pairs {
-		name, text, ok := strings.Cut(pair, "=")
-		value, valid := cli.JSONOrText(text)
-		switch {
-		case !ok || name == "":
-			p.Add(cli.Usagef("--%s %s: use NAME=VALUE", flag, pair))
-		case seen[name]:
-			p.Add(cli.Usagef("--%s %s: %s is set twice", flag, pair, name))
-		case !valid:
-			p.Add(cli.NotJSON("--"+flag+" "+name, text))
-		}
-		seen[name] = true
-		members = append(members, string(windrow.JSON(name))+":"+value)
-	}
-	return json.RawMessage("{" + strings.Join(members, ",") + "}")
-}
-
-// check decodes the call like the server, so that errors name the field before
-// anything is sent.
-func check(call wire.Call) error {
-	b, err := json.Marshal(call)
-	if err != nil {
-		return cli.AsUsage(err)
-	}
-	var again wire.Call
-	if err := wire.DecodeNoCopy(b, &again); err != nil {
-		return cli.AsUsage(err)
-	}
-	return nil
-}
-
 // Submit submits a call from the command line.
 func Submit(ctx context.Context, c *windrow.Client, call wire.Call) (*wire.Submitted, error) {
 	if len(call.Argv) > 0 {
@@ -209,12 +220,4 @@ func Submit(ctx context.Context, c *windrow.Client, call wire.Call) (*wire.Submi
 		}
 	}
 	return s, err
-}
-
-// AddFlags adds the flags of a call to a command, with shell completion.
-func AddFlags(a *cli.App, cmd *cobra.Command, flags *Flags) {
-	flags.Add(cmd)
-	flags.TakeArgv(cmd)
-	a.CompleteFlag(cmd, "queue", cli.QueueNames)
-	a.CompleteFlag(cmd, "pool", cli.PoolNames)
 }

@@ -3,8 +3,6 @@ package callargs
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -16,131 +14,143 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// optionFlags holds the flags of one option of a call. An option that is an object has a flag for each member, such as
-// --retry and --retry-backoff. All of them follow from the declaration of wire.Call.
-type optionFlags struct {
-	key   string
-	flags []valueFlag
+// commonOptions lists the options that have a flag of their own, the most common first. --option sets all others.
+var commonOptions = []struct{ flag, option, usage string }{
+	{"queue", "queue", "send the task to this `QUEUE` (default \"default\")"},
+	{"timeout", "timeout", "time limit for one attempt, a `DURATION` (default 5m)"},
+	{"retry", "retry", "retry a failed attempt up to `N` times"},
+	{"memory", "memory", "memory limit for one attempt, a `SIZE` (default 64MiB, for Python 512MiB)"},
+	{"priority", "priority", "priority `N` from 0 to 9; higher runs first (default 5)"},
+	{"countdown", "countdown", "wait for this `DURATION` before starting the task"},
+	{"version", "version", "run version `N` of the module (default: the latest)"},
+	{"idempotency-key", "idempotency_key", "make the call safe to repeat: for 24 hours, the same `KEY` returns the same task"},
+	{"outputs", "outputs", "`FILES` in /tmp to keep: names or patterns such as *.png, separated by commas"},
+	{"exit-codes", "exit_codes", "exit `CODES` that mean success, separated by commas (default 0)"},
+	{"stdout", "output", "`FORMAT` of a command's stdout: auto, json, text, base64 or file (default auto)"},
 }
 
-// valueFlag sets an option, or one of its members.
-type valueFlag struct {
-	*pflag.Flag
-	member   string // empty if the flag sets the whole option
-	required bool   // the other flags of the option need this one
-	value    any    // points to the parsed value
-}
-
-// addOption defines the flags of an option.
-func addOption(cmd *cobra.Command, option *wire.Field) optionFlags {
-	name := flagName(option, "")
-	members := option.Members()
-	if members == nil {
-		return optionFlags{key: option.Key, flags: []valueFlag{addFlag(cmd, name, option)}}
-	}
-	o := optionFlags{key: option.Key}
-	for _, member := range members {
-		memberName := flagName(&member, name+"-")
-		if member.Shorthand {
-			memberName = name
+// AddOptions defines the flags for the options that have at least the given scope.
+func (c *Flags) AddOptions(a *cli.App, cmd *cobra.Command, scope wire.Scope) {
+	c.set, c.scope = cmd.Flags(), scope
+	options := wire.Options(scope)
+	for _, common := range commonOptions {
+		option, ok := findField(options, common.option)
+		switch {
+		case !ok:
+		case option.ValueType().Kind() == reflect.Slice:
+			c.set.StringSlice(common.flag, nil, common.usage)
+		default:
+			c.set.String(common.flag, "", common.usage)
 		}
-		flag := addFlag(cmd, memberName, &member)
-		flag.member = member.Key
-		flag.required = member.Required || member.Shorthand
-		o.flags = append(o.flags, flag)
-	}
-	return o
-}
-
-func flagName(f *wire.Field, prefix string) string {
-	return cmp.Or(f.Tag.Get("flag"), prefix+strings.ReplaceAll(cmp.Or(f.Alias, f.Key), "_", "-"))
-}
-
-func addFlag(cmd *cobra.Command, name string, f *wire.Field) valueFlag {
-	set := cmd.Flags()
-	usage := optionHelp[f.Owner.Name()+"."+f.Name]
-	if f.Default != "" && f.Default != "0" && f.Default != "false" {
-		usage += " (default " + f.Default + ")"
-	}
-	var value any
-	var placeholder string
-	switch t := f.ValueType(); t {
-	case reflect.TypeFor[bool]():
-		value = set.Bool(name, false, usage)
-	case reflect.TypeFor[int]():
-		value, placeholder = set.Int(name, 0, usage), "N"
-	case reflect.TypeFor[float64]():
-		value, placeholder = set.Float64(name, 0, usage), "NUMBER"
-	case reflect.TypeFor[[]string]():
-		value, placeholder = set.StringSlice(name, nil, usage), "LIST"
-	case reflect.TypeFor[[]int]():
-		value, placeholder = set.IntSlice(name, nil, usage), "LIST"
-	case reflect.TypeFor[map[string]string]():
-		value, placeholder = set.StringToString(name, nil, usage+"; repeatable"), "NAME=VALUE"
-	case reflect.TypeFor[string](): // --unique-key KEY
-		lastWord := name[strings.LastIndex(name, "-")+1:]
-		value, placeholder = set.String(name, "", usage), cmp.Or(strings.Join(f.Enum, "|"), strings.ToUpper(lastWord))
-	case reflect.TypeFor[wire.Expires]():
-		value, placeholder = set.String(name, "", usage), "DURATION|TIME"
-	default: // the decoder parses durations, sizes and the like
-		value, placeholder = set.String(name, "", usage), strings.ToUpper(t.Name())
-	}
-	flag := set.Lookup(name)
-	if placeholder != "" {
-		flag.Value = withPlaceholder{flag.Value, placeholder}
-		flag.DefValue = "" // help would otherwise show "[]"
-	}
-	if f.Enum != nil {
-		cli.Complete(cmd, name, f.Enum...)
-	}
-	return valueFlag{Flag: flag, value: value}
-}
-
-// withPlaceholder changes the word that help shows after the name of a flag.
-type withPlaceholder struct {
-	pflag.Value
-	placeholder string
-}
-
-// Type implements pflag.Value.
-func (v withPlaceholder) Type() string { return v.placeholder }
-
-// isSet reports whether the user has set the flag. As in JSON, an empty string is unset, but false and 0 are values.
-func (f *valueFlag) isSet() bool { return f.Changed && f.Value.String() != "" }
-
-// apply sets the option in a call if one of its flags is set. It uses the server's decoder, so the same limits apply.
-func (o *optionFlags) apply(p *cli.FlagParser, call *wire.Call) {
-	first := slices.IndexFunc(o.flags, func(f valueFlag) bool { return f.isSet() })
-	if first < 0 {
-		return
-	}
-	blamed := o.flags[first].Name
-	members := map[string]any{}
-	for _, f := range o.flags {
-		if f.isSet() {
-			members[f.member] = f.value
-		} else if f.required {
-			p.Fail(blamed, fmt.Errorf("needs --%s %s", f.Name, f.Value.Type()))
-			return
+		if option.Enum != nil {
+			cli.Complete(cmd, common.flag, option.Enum...)
 		}
 	}
-	value, isWhole := members[""]
-	if !isWhole {
-		value = members
+	cli.PairsVar(c.set, &c.labels, "label", "label as `NAME=VALUE`, to find the task later")
+	c.set.StringArrayVar(&c.options, "option", nil, "any other task option as `NAME=VALUE`, such as pool=db or retry.backoff=10s; repeatable")
+	cli.Complete(cmd, "option", optionNames(options)...)
+	a.CompleteFlag(cmd, "queue", cli.QueueNames)
+}
+
+// optionNames returns the names that --option accepts.
+func optionNames(options []wire.Field) (names []string) {
+	for _, option := range options {
+		name := cmp.Or(option.Alias, option.Key)
+		members := option.Members()
+		if len(members) == 0 {
+			names = append(names, name)
+		}
+		for _, member := range members {
+			names = append(names, name+"."+member.Key)
+		}
 	}
-	body, err := json.Marshal(map[string]any{o.key: value})
+	return names
+}
+
+func findField(fields []wire.Field, name string) (wire.Field, bool) {
+	i := slices.IndexFunc(fields, func(f wire.Field) bool { return f.Key == name || f.Alias == name && name != "" })
+	if i < 0 {
+		return wire.Field{}, false
+	}
+	return fields[i], true
+}
+
+// readOptions adds the options of the call to an update.
+func (c *Flags) readOptions(p *cli.FlagParser, u *Update) {
+	for _, common := range commonOptions {
+		f := c.set.Lookup(common.flag)
+		if f == nil || !f.Changed {
+			continue
+		}
+		text := f.Value.String()
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			text = strings.Join(list.GetSlice(), ",")
+		}
+		p.Add(c.readOption(u, "--"+common.flag, common.option, text))
+	}
+	u.setAll("--label", "labels", c.labels)
+	for _, pair := range c.options {
+		name, text, ok := strings.Cut(pair, "=")
+		if !ok {
+			p.Add(cli.Usagef("--option %s: use NAME=VALUE", pair))
+			continue
+		}
+		p.Add(c.readOption(u, "--option "+name, name, text))
+	}
+}
+
+// readOption adds one option to an update. Its name is "OPTION" or "OPTION.MEMBER".
+func (c *Flags) readOption(u *Update, flag, name, text string) error {
+	options := wire.Options(c.scope)
+	key, member, _ := strings.Cut(name, ".")
+	option, known := findField(options, key)
+	if !known {
+		return unknownOption(flag, name, options)
+	}
+	kind := option.ValueType()
+	if members := option.Members(); len(members) > 0 {
+		member = cmp.Or(member, shorthandOf(option.Key))
+		field, known := findField(members, member)
+		if !known {
+			return unknownOption(flag, name, []wire.Field{option})
+		}
+		member, kind = field.Key, field.ValueType()
+	} else if member != "" && kind.Kind() == reflect.Map {
+		kind = kind.Elem()
+	}
+	value, err := optionValue(flag, kind, text)
 	if err == nil {
-		err = wire.Decode(body, call)
+		u.set(flag, strings.TrimSuffix(option.Key+"."+member, "."), value)
 	}
-	if invalid, ok := errors.AsType[*wire.FieldError](err); ok {
-		err = errors.New(invalid.Reason)
-		for _, f := range o.flags {
-			if invalid.Field == o.key+"."+f.member {
-				blamed = f.Name
-			}
+	return err
+}
+
+func unknownOption(flag, name string, options []wire.Field) error {
+	names := optionNames(options)
+	if near := wire.Nearest(name, names); near != "" {
+		return cli.Usagef("%s: unknown option; did you mean %s?", flag, near)
+	}
+	return cli.Usagef("%s: unknown option; use one of %s", flag, strings.Join(names, ", "))
+}
+
+// optionValue converts text to the type of an option, so that a key such as 007 stays a string.
+// A list is either JSON or separated by commas.
+func optionValue(flag string, kind reflect.Type, text string) (any, error) {
+	switch {
+	case kind.Kind() == reflect.String:
+		return text, nil
+	case kind.Kind() != reflect.Slice, kind == reflect.TypeFor[json.RawMessage]():
+		return cli.ParseValue(flag, text)
+	case strings.HasPrefix(text, "[") && json.Valid([]byte(text)):
+		return json.RawMessage(text), nil
+	}
+	list := []any{}
+	for _, item := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' }) {
+		value, err := optionValue(flag, kind.Elem(), item)
+		if err != nil {
+			return nil, err
 		}
+		list = append(list, value)
 	}
-	if err != nil {
-		p.Fail(blamed, err)
-	}
+	return list, nil
 }

@@ -71,7 +71,7 @@ func (a *App) Attach(root *cobra.Command) {
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		a.Path = cmd.CommandPath() // for errors that are printed while the command runs
 		a.keyed = cmd.Flags().Lookup("idempotency-key") != nil
-		if err := refuseRepeats(cmd, a.args); err != nil && !cmd.DisableFlagParsing {
+		if err := checkCommandLine(cmd, a.args); err != nil && !cmd.DisableFlagParsing {
 			return err
 		}
 		err := a.Begin()
@@ -83,6 +83,7 @@ func (a *App) Attach(root *cobra.Command) {
 // Execute runs a command line, prints any error, and returns the exit code. root must be attached.
 func (a *App) Execute(ctx context.Context, root *cobra.Command, args []string) int {
 	a.args = args
+	KeepFlagOrder(root)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	if a.client != nil {
@@ -102,12 +103,12 @@ const (
 func (a *App) globalFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringSliceVar(&a.Servers, "server", nil,
-		"`URL` of a node; repeat it for more nodes, which are used if the first one is unreachable (WINDROW_SERVER, else "+windrow.DefaultServer+")")
-	f.StringVar(&a.Namespace, "namespace", "", "`NAMESPACE` to use (WINDROW_NAMESPACE, else default)")
-	f.StringVar(&a.Token, "token", "", "access `TOKEN` (WINDROW_TOKEN)")
+		"`URL` of a node; repeat to add fallback nodes (env WINDROW_SERVER, default "+windrow.DefaultServer+")")
+	f.StringVar(&a.Namespace, "namespace", "", "`NAMESPACE` to use (env WINDROW_NAMESPACE, default \"default\")")
+	f.StringVar(&a.Token, "token", "", "access `TOKEN` (env WINDROW_TOKEN)")
 	f.StringVar(&a.TokenFile, "token-file", "", "`FILE` with the access token")
-	f.StringVar(&a.ca, "tls-ca", "", "PEM `FILE` with the CA certificate of the servers (WINDROW_TLS_CA)")
-	f.StringVarP(&a.format, "output", "o", formatTable, "output `FORMAT`: table, or json for the response of the API, with lists as one array")
+	f.StringVar(&a.ca, "tls-ca", "", "PEM `FILE` with the CA certificate of the servers (env WINDROW_TLS_CA)")
+	f.StringVarP(&a.format, "output", "o", formatTable, "output `FORMAT`: table or json")
 	f.DurationVar(&a.RetryFor, "retry-for", 2*time.Second, "retry for this `DURATION` while no server is reachable")
 	Complete(cmd, "output", formatTable, formatJSON)
 }

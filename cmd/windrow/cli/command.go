@@ -6,8 +6,10 @@ import (
 	"os/exec"
 	"regexp"
 	"runtime"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 )
@@ -43,6 +45,9 @@ func OpenBrowser(ctx context.Context, page string) {
 
 // isGroup is the annotation of commands that have only subcommands.
 const isGroup = "group"
+
+// IsGroup reports whether a command only groups its subcommands.
+func IsGroup(cmd *cobra.Command) bool { return cmd.Annotations[isGroup] != "" }
 
 // Parent makes cmd a group of subcommands. Alone, it prints its help. An unknown
 // subcommand is a usage error, which cobra itself only reports for the root
@@ -91,4 +96,24 @@ func (a *App) Each(ctx context.Context, ids []string, do func(context.Context, s
 		}
 	}
 	return first
+}
+
+// OtherFlag returns the name of a flag that the user has set although it is not allowed, or "". It ignores global flags.
+func OtherFlag(cmd *cobra.Command, allowed ...string) (name string) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && name == "" && !slices.Contains(allowed, f.Name) {
+			name = f.Name
+		}
+	})
+	return name
+}
+
+// KeepFlagOrder makes the help of a command and its subcommands list flags in the order of their
+// definition, which starts with the most common ones.
+func KeepFlagOrder(cmd *cobra.Command) {
+	cmd.Flags().SortFlags = false
+	cmd.PersistentFlags().SortFlags = false
+	for _, sub := range cmd.Commands() {
+		KeepFlagOrder(sub)
+	}
 }

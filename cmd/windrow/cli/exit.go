@@ -175,7 +175,7 @@ func refusal(e *windrow.APIError, command string) Report {
 	return Report{Code: ExitRefused, Summary: text, Details: next}
 }
 
-// hintFor returns advice for an error response to a command such as "windrow task get".
+// hintFor returns advice for an error response to a command such as "windrow task show".
 // It reads only the code and the field, because the wording of the detail can change.
 func hintFor(e *windrow.APIError, command string) string {
 	switch e.Code {
@@ -191,7 +191,7 @@ func hintFor(e *windrow.APIError, command string) string {
 		return "`windrow task list --task NAME.` lists its tasks, `windrow task revoke ID` revokes one"
 	case wire.CodeDuplicate:
 		if e.ID != "" {
-			return "`windrow task get " + e.ID + "` shows the task that has the key"
+			return "`windrow task show " + e.ID + "` shows the task that has the key"
 		}
 	case wire.CodeIdempotency:
 		return "repeat exactly the same request, or use another --idempotency-key"
@@ -220,14 +220,14 @@ var notFoundHints = map[string]string{ //nolint:gosec // it contains no credenti
 	"windrow auth token":     "`windrow auth token list` lists tokens",
 	"windrow backfill":       "`windrow backfill list` lists backfills",
 	"windrow cluster worker": "`windrow cluster worker list` lists workers",
-	"windrow connection":     "`windrow connection list` lists connections, `windrow connection put NAME URL` creates one",
+	"windrow connection":     "`windrow connection list` lists connections, `windrow connection set NAME URL` creates one",
 	"windrow queue":          "`windrow queue list` lists queues, `windrow queue set NAME` creates one",
 	"windrow run":            "for the id of a task, use `windrow task` instead of `windrow run`; `windrow run list` lists runs",
-	"windrow schedule":       "`windrow schedule list` lists schedules, `windrow schedule put NAME` creates one",
-	"windrow secret":         "`windrow secret list` lists secrets, `windrow secret put NAME` creates one",
+	"windrow schedule":       "`windrow schedule list` lists schedules, `windrow schedule set NAME` creates one",
+	"windrow secret":         "`windrow secret list` lists secrets, `windrow secret set NAME` creates one",
 	"windrow task":           "for the id of a run, use `windrow run` instead of `windrow task`; `windrow task list` lists tasks",
-	"windrow variable":       "`windrow variable list` lists variables, `windrow variable put NAME VALUE` creates one",
-	"windrow webhook":        "`windrow webhook list` lists webhooks, `windrow webhook put NAME URL` creates one",
+	"windrow variable":       "`windrow variable list` lists variables, `windrow variable set NAME VALUE` creates one",
+	"windrow webhook":        "`windrow webhook list` lists webhooks, `windrow webhook set NAME URL` creates one",
 	"windrow workflow":       "`windrow workflow list` lists workflows, `windrow push PATH` uploads those in your code",
 }
 
@@ -283,7 +283,7 @@ func (e *WaitError) Hints() []string {
 	case windrow.IsNotFound(e.Err):
 		return nil
 	case e.Run:
-		return []string{"The run continues. Follow it: windrow run watch " + e.ID, "Cancel it: windrow run cancel " + e.ID}
+		return []string{"The run continues. Follow it: windrow run wait " + e.ID, "Cancel it: windrow run cancel " + e.ID}
 	}
 	return []string{"The task continues. Wait for it: windrow task wait " + e.ID, "Stop it: windrow task revoke --terminate " + e.ID}
 }

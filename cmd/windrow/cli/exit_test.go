@@ -10,7 +10,7 @@ import (
 
 func TestHints_doNotDependOnTheWording(t *testing.T) {
 	for _, c := range []struct{ command, code, field, want string }{
-		{"windrow task get", wire.CodeNotFound, "", "`windrow task list`"},
+		{"windrow task show", wire.CodeNotFound, "", "`windrow task list`"},
 		{"windrow run show", wire.CodeNotFound, "", "`windrow run list`"},
 		{"windrow cluster worker drain", wire.CodeNotFound, "", "`windrow cluster worker list`"},
 		{"windrow task run", wire.CodeInvalidField, "task", "`windrow module list`"},

@@ -1,21 +1,14 @@
 package cli
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -54,27 +47,6 @@ func (p *FlagParser) OneOf(flag, value string, known []string) {
 	if !slices.Contains(known, value) {
 		p.Add(Usagef("--%s %s: must be one of %s", flag, value, strings.Join(known, ", ")))
 	}
-}
-
-// Pairs parses the NAME=VALUE pairs of a flag. Without any, it returns otherwise.
-func (p *FlagParser) Pairs(flag string, list []string, otherwise map[string]string) map[string]string {
-	if len(list) == 0 {
-		return otherwise
-	}
-	all := map[string]string{}
-	for _, pair := range list {
-		if flag == "header" {
-			pair = HeaderPair(pair)
-		}
-		name, value, ok := strings.Cut(pair, "=")
-		if _, twice := all[name]; twice {
-			p.Add(Usagef("--%s: %s is set twice", flag, name))
-		} else if !ok || name == "" {
-			p.Add(Usagef("--%s %q: use NAME=VALUE", flag, pair))
-		}
-		all[name] = value
-	}
-	return all
 }
 
 // otherStates contains the names of states that tasks and runs call differently.
@@ -133,63 +105,6 @@ func ParseMoment(flag, text string, now time.Time) (time.Time, error) {
 	return now.Add(-e.In.Std()), nil
 }
 
-// ReadFile reads a file, or standard input if its name is "-".
-func ReadFile(file string, stdin io.Reader) ([]byte, error) {
-	if file == "-" {
-		return io.ReadAll(stdin)
-	}
-	b, err := os.ReadFile(file)
-	if err != nil {
-		return nil, AsUsage(err)
-	}
-	return b, nil
-}
-
-// FlagValue returns the value of a flag: the text itself, the content of a file,
-// or standard input.
-func FlagValue(flag, value string, stdin io.Reader) ([]byte, error) {
-	file, ok := strings.CutPrefix(value, "@")
-	if !ok && value != "-" {
-		return []byte(value), nil
-	}
-	b, err := ReadFile(file, stdin)
-	if err != nil {
-		return nil, Usagef("--%s: %w", flag, err)
-	}
-	return b, nil
-}
-
-var (
-	NamedValue  = regexp.MustCompile(`^[a-z_][a-z0-9_]*=[^=]`)
-	curlHeader  = regexp.MustCompile(`^([\w-]+): *`)
-	PythonWords = map[string]string{"True": "true", "False": "false", "None": "null"} // as a text, "False" would be true
-)
-
-// HeaderPair converts "NAME: VALUE" to NAME=VALUE.
-func HeaderPair(header string) string { return curlHeader.ReplaceAllString(header, "$1=") }
-
-// JSONOrText returns a value as JSON. Text without quotes becomes a string, unless
-// it looks like JSON with a mistake.
-func JSONOrText(value string) (string, bool) {
-	value = cmp.Or(PythonWords[value], value)
-	if json.Valid([]byte(value)) {
-		return value, true
-	}
-	if value == "" || strings.ContainsAny(value, "\"[]{}\n") {
-		return "", false
-	}
-	return string(windrow.JSON(value)), true
-}
-
-// NotJSON returns the error for a value that is not valid JSON.
-func NotJSON(what, value string) error {
-	if len(strings.Fields(value)) > 0 && !strings.ContainsAny(value, "\"[]{}\n") {
-		return Usagef("%s: %s is not valid JSON; a string needs its own quotes inside the shell's quotes: '\"%s\"'",
-			what, terminal.Short(value, 60), terminal.Short(value, 60))
-	}
-	return Usagef(`%s: %q is not valid JSON: put names and strings in double quotes, as in '{"a": "b"}' or '""'`, what, terminal.Short(value, 60))
-}
-
 // PackageFlags says where the wheels of Python packages can come from.
 type PackageFlags struct {
 	Build []string
@@ -199,7 +114,7 @@ type PackageFlags struct {
 // Add records an error, if there is one.
 func (p *PackageFlags) Add(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&p.Build, "build", nil, "build the Python `PACKAGE` if it has no wheel, which runs its code on this machine; repeatable")
-	cmd.Flags().StringVar(&p.Index, "wheel-index", "", "`URL` or path of more wheels: pyodide-lock.json, an index or a folder (WINDROW_WHEEL_INDEX)")
+	cmd.Flags().StringVar(&p.Index, "wheel-index", "", "`URL` or path of more wheels: pyodide-lock.json, an index or a folder (env WINDROW_WHEEL_INDEX)")
 }
 
 var (
@@ -210,15 +125,3 @@ var (
 // TaskStates lists the values of the flag --state for tasks.
 var TaskStates = []string{wire.StatePending, wire.StateReceived, wire.StateStarted, wire.StateRetry, wire.StateSuccess,
 	wire.StateFailure, wire.StateRevoked, wire.StateSkipped, wire.StateUpstreamFailed, wire.StateDeferred, wire.StateRemoved}
-
-// SentValue returns the JSON in the third argument. The default is null.
-func SentValue(args []string) (json.RawMessage, error) {
-	value := json.RawMessage("null")
-	if len(args) == 3 {
-		value = json.RawMessage(args[2])
-		if !json.Valid(value) {
-			return nil, Usagef(`%s is not valid JSON: write a string as '"text"'`, args[2])
-		}
-	}
-	return value, nil
-}

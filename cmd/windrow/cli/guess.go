@@ -34,14 +34,20 @@ var Guesses = map[string]string{
 	"run rerun":            "use `windrow run retry ID`",
 	"workflow retry":       "use `windrow run retry ID`",
 	"queue replay":         "use `windrow task retry ID`, or `windrow task retry --queue NAME --error-type worker_lost`",
-	"workflow validate":    "use `windrow workflow apply FILE --dry-run`",
+	"workflow validate":    "use `windrow push FILE --dry-run`",
 	"approve":              "use `windrow run approve ID STEP`",
 	"dismiss":              "use `windrow task dismiss ID`",
 	"search":               "use `windrow task list --search TEXT`",
 	"cancel":               "use `windrow task revoke ID`, or `windrow run cancel ID`",
 	"task cancel":          "use `windrow task revoke ID`",
 	"replay":               "use `windrow task replay ID` to debug a failure on this machine, or `windrow task retry ID` to run it again in the cluster",
-	"debug":                "use `windrow task debug ID`",
+	"debug":                "use `windrow task replay ID`",
+	"task debug":           "use `windrow task replay ID`",
+	"task signal":          "use `windrow signal ID NAME`",
+	"run signal":           "use `windrow signal ID NAME`",
+	"run reject":           "use `windrow run approve ID --reject`",
+	"workflow apply":       "use `windrow push FILE`",
+	"workflow backfill":    "use `windrow backfill create NAME`",
 	"trigger":              "use `windrow workflow run NAME`",
 	"workflow trigger":     "use `windrow workflow run NAME`",
 	"workflow start":       "use `windrow workflow run NAME`",
@@ -53,21 +59,21 @@ var Guesses = map[string]string{
 
 // flagGuesses has advice for flags that a command does not have, by the end of the command line.
 var flagGuesses = map[string]string{
-	"run --rerun":          "use --copy ID for a new run, or `windrow run retry ID` to repair that one",
-	"task run --wait":      "leave it out, because this command always waits",
-	"submit --wait":        "use `windrow task run`",
-	"backfill --wait":      "follow the backfill with `windrow backfill show ID`",
-	"retry --wait":         "afterwards, use `windrow run watch ID` or `windrow task wait ID`",
-	"task list --run":      "use `windrow run show ID`",
-	"task list --workflow": "use `windrow run list --workflow NAME`, then `windrow run show ID`",
-	"run list --search":    "use `windrow task list --search TEXT`",
-	"dev --workflow":       "use `windrow workflow run NAME --wait` in a second terminal",
-	"--json":               "use -o json",
+	"run --rerun":            "use --copy ID for a new run, or `windrow run retry ID` to repair that one",
+	"task run --wait":        "leave it out, because this command always waits",
+	"submit --wait":          "use `windrow task run`",
+	"backfill create --wait": "follow the backfill with `windrow backfill show ID`",
+	"retry --wait":           "afterwards, use `windrow run wait ID` or `windrow task wait ID`",
+	"task list --run":        "use `windrow run show ID`",
+	"task list --workflow":   "use `windrow run list --workflow NAME`, then `windrow run show ID`",
+	"run list --search":      "use `windrow task list --search TEXT`",
+	"dev --workflow":         "use `windrow workflow run NAME --wait` in a second terminal",
+	"--json":                 "use -o json",
 }
 
 // flagError adds advice to an error of the flag parser.
 func flagError(cmd *cobra.Command, err error) error {
-	if args := cmd.Flags().Args(); len(args) > 0 && cmd.Annotations[isGroup] != "" {
+	if args := cmd.Flags().Args(); len(args) > 0 && IsGroup(cmd) {
 		return unknownCommand(cmd, args[0])
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
@@ -83,27 +89,37 @@ func unknownFlag(cmd *cobra.Command, flag string, err error) error {
 			return fmt.Errorf("%w: %s", err, advice)
 		}
 	}
+	option := strings.ReplaceAll(strings.TrimPrefix(flag, "--"), "-", "_")
+	isOption := slices.ContainsFunc(wire.Options(wire.ScopeCall), func(f wire.Field) bool { return f.Key == option })
+	if isOption && cmd.Flags().Lookup("option") != nil {
+		return fmt.Errorf("%w: use --option %s=VALUE", err, option)
+	}
 	var all []string
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { all = append(all, "--"+f.Name) })
 	return withExamples(cmd, fmt.Errorf("%w\nThe flags are %s", err, terminal.Short(strings.Join(all, ", "), 400)))
 }
 
-// refuseRepeats fails if a command's flag for one value has two, because the last would silently win. Global flags can be overridden.
-func refuseRepeats(cmd *cobra.Command, args []string) error {
+// checkCommandLine rejects values that would be lost or changed without notice: text that is not UTF-8, an empty
+// filter, and a second value for a flag that accepts one. Global flags can be overridden.
+func checkCommandLine(cmd *cobra.Command, args []string) error {
 	flags, seen := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]string{}
 	flags.AddFlagSet(cmd.Flags())
-	return flags.ParseAll(args, func(f *pflag.Flag, value string) error {
+	err := flags.ParseAll(args, func(f *pflag.Flag, value string) error {
 		_, list := f.Value.(pflag.SliceValue)
-		single := !list && f.Value.Type() != "stringToString" && cmd.InheritedFlags().Lookup(f.Name) == nil
+		single := !list && f.Value.Type() != pairsType && cmd.InheritedFlags().Lookup(f.Name) == nil
 		if first, ok := seen[f.Name]; ok && single && first != value {
 			return withExamples(cmd, fmt.Errorf("--%s takes one value: pass it only once", f.Name))
 		}
-		if value == "" && cmd.Name() != "set" && slices.Contains(selectors, f.Name) {
+		if value == "" && slices.Contains(selectors, f.Name) {
 			return fmt.Errorf("--%s is empty: give it a value, or leave it out", f.Name)
 		}
 		seen[f.Name] = value
-		return nil
+		return checkEncoding(f.Name, value)
 	})
+	for _, arg := range flags.Args() {
+		err = cmp.Or(err, checkEncoding("", arg))
+	}
+	return err
 }
 
 // FullTaskName adds the module to the name of a task, if that has no other meaning.
@@ -140,15 +156,12 @@ func NoteUnknown(ctx context.Context, a *App, c *windrow.Client, kind, given str
 	if given == "" || strings.HasPrefix(given+".", "windrow.") { // steps such as windrow.map are in no module
 		return
 	}
-	var all, longer []string
+	var all []string
 	for name, err := range known(ctx, c) {
 		if err != nil || name == given || strings.HasPrefix(name, strings.TrimSuffix(given, ".")+".") {
 			return
 		}
 		all = append(all, name)
-		if strings.HasSuffix(name, "."+given) {
-			longer = append(longer, name)
-		}
 	}
 	if kind == "task" { // the names of Celery's tasks need not start with that of their module
 		if _, err := c.Modules.Get(ctx, strings.TrimSuffix(given, "."), 0); err == nil {
@@ -156,10 +169,46 @@ func NoteUnknown(ctx context.Context, a *App, c *windrow.Client, kind, given str
 		}
 	}
 	advice := "check its name and --namespace"
-	if near := cmp.Or(strings.Join(longer, " or "), wire.Nearest(given, all)); near != "" {
+	if near := intendedName(given, all); near != "" {
 		advice = "did you mean " + near + "?"
 	}
 	a.Note(fmt.Sprintf("there is currently no %s %q: %s", kind, given, advice))
+}
+
+// intendedName returns the names that differ from the given one only by a module prefix, or else
+// the one that it misspells. It returns "" if no name is similar.
+func intendedName(given string, all []string) string {
+	var similar []string
+	for _, name := range all {
+		if strings.HasSuffix(name, "."+given) || strings.HasSuffix(given, "."+name) {
+			similar = append(similar, name)
+		}
+	}
+	return cmp.Or(strings.Join(similar, " or "), wire.Nearest(given, all))
+}
+
+// SuggestNames makes commands suggest a similar name if their first argument names nothing that exists.
+func (a *App) SuggestNames(known Names, commands ...*cobra.Command) {
+	for _, cmd := range commands {
+		run := cmd.RunE
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			err := run(cmd, args)
+			if len(args) == 0 || !windrow.IsNotFound(err) {
+				return err
+			}
+			var all []string
+			for name, listErr := range known(cmd.Context(), a.client) {
+				if listErr != nil || name == args[0] {
+					return err
+				}
+				all = append(all, name)
+			}
+			if near := intendedName(args[0], all); near != "" {
+				return WithHint(err, "Did you mean "+near+"?")
+			}
+			return err
+		}
+	}
 }
 
 const startAdvice = "start a node with `windrowd`, or with `windrow dev PATH` while you write code"
@@ -178,8 +227,6 @@ func unknownCommand(group *cobra.Command, name string) error {
 		message += ": " + advice
 	case len(near) > 0:
 		message += "; did you mean " + strings.Join(slices.Compact(near), " or ") + "?"
-	case group.Name() == "backfill":
-		message += ": to start one, use `windrow workflow backfill NAME`"
 	default:
 		for _, c := range group.Commands() {
 			if c.IsAvailableCommand() {
@@ -215,9 +262,10 @@ func nestedCommand(root *cobra.Command, name string) string {
 
 // similarVerbs lists verbs that other programs use for the same action.
 var similarVerbs = [][]string{
-	{"put", "set", "create", "apply", "add", "new", "update", "edit"},
+	{"put", "set", "create", "apply", "add", "start", "new", "update", "edit"},
 	{"delete", "remove", "rm", "del"},
 	{"list", "ls"},
+	{"wait", "watch"},
 	{"show", "get", "describe", "info", "status", "inspect", "versions", "history"},
 	{"resume", "unpause", "enable"},
 	{"workflow", "dag", "dags", "flow"},
@@ -236,7 +284,7 @@ func similarIn(group *cobra.Command, verb string) (names []string) {
 }
 
 // selectors are the flags that must not be empty. Otherwise, an unset variable of a shell would select more or other work.
-var selectors = strings.Fields("namespace server task queue workflow state cause error error-type since until date copy params eta countdown idempotency-key")
+var selectors = strings.Fields("namespace server task queue workflow state cause error error-type since until date copy params input countdown idempotency-key")
 
 // noteEmptyNamespace explains an empty output if the namespace is probably misspelt.
 func noteEmptyNamespace(ctx context.Context, a *App) {

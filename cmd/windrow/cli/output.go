@@ -8,13 +8,9 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
-	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -189,27 +185,6 @@ func ShowFindings(out io.Writer, findings []wire.Finding) {
 // content then.
 func (a *App) Removed(name, what string) error {
 	return a.Say(map[string]any{"name": name, "removed": true}, "deleted %s", what)
-}
-
-// NoteRemoved names the settings that an update removes, because the command has not repeated them.
-func NoteRemoved(a *App, what string, old, now any) {
-	if lost := missingFields("", windrow.JSON(old), windrow.JSON(now)); len(lost) > 0 {
-		a.Note("this update of " + what + " removes " + strings.Join(lost, ", ") + ". To keep a setting, repeat the command with it")
-	}
-}
-
-// missingFields returns the paths of the members that only the first of two JSON objects has.
-func missingFields(prefix string, old, now json.RawMessage) (paths []string) {
-	var was, is map[string]json.RawMessage
-	_, _ = json.Unmarshal(old, &was), json.Unmarshal(now, &is) // other values have no members
-	for _, name := range slices.Sorted(maps.Keys(was)) {
-		if is[name] == nil {
-			paths = append(paths, prefix+name)
-		} else {
-			paths = append(paths, missingFields(prefix+name+".", was[name], is[name])...)
-		}
-	}
-	return paths
 }
 
 // Moment formats a time together with the time since then.

@@ -119,9 +119,7 @@ func (a *App) Watch(ctx context.Context, c *windrow.Client, id string, logs bool
 type TaskError struct {
 	ID, State, Kind, Message string
 	RetriedAs                string // id of the task that runs it again
-	// Local marks a task that ran without a node. id is then the name of the
-	// task. log reports that there is a log that was not shown.
-	Local, Log bool
+	Replayed                 bool   // the failure was repeated on this machine
 }
 
 // Report returns the exit code and the message for the user.
@@ -134,10 +132,8 @@ func (e *TaskError) next() []string {
 	switch {
 	case e.RetriedAs != "":
 		return []string{"It was retried as a new task. Wait for that one: windrow task wait " + e.RetriedAs}
-	case !e.Local:
-		return []string{"Show its log: windrow task logs " + e.ID, "Show the task: windrow task get " + e.ID}
-	case e.Log:
-		return []string{"To show its log, add --logs"}
+	case !e.Replayed:
+		return []string{"Show its log: windrow task logs " + e.ID, "Show the task: windrow task show " + e.ID}
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func (g *Group) backupVerify() *cobra.Command {
 				return cli.FailCheck(fmt.Errorf("%s: %w", args[0], err))
 			}
 			if n := len(s.Backup.MissingBlobs); n > 0 {
-				return cli.FailCheck(fmt.Errorf("%s is undamaged, but lacks %d blobs that no server had any more, such as %s. Keep an older backup that has them", args[0],
+				return cli.FailCheck(fmt.Errorf("%s is intact, but lacks %d blobs that were missing on every server, such as %s. Keep an older backup that has them", args[0],
 					n, s.Backup.MissingBlobs[0]))
 
 			}
@@ -113,7 +113,7 @@ func (g *Group) backupList() *cobra.Command {
 		Use:   "list FOLDER",
 		Short: "List the backups in a folder, oldest first",
 		Long: "List the backups in a folder or in a bucket of an S3 server, oldest first. These are all files whose names end with .backup. " +
-			"Unfinished ones are not among them.",
+			"Unfinished backups are not listed.",
 		Example: "  windrow cluster backup list s3://backups/windrow\n  windrow cluster backup list /mnt/backups",
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -30,25 +30,40 @@ func (g *Group) ClusterCommand(audit *cobra.Command) *cobra.Command {
 		Short:   "Manage nodes, workers, backups, certificates and the audit trail",
 		Example: "  windrow cluster status\n  windrow cluster transfer node-2",
 	})
-	cmd.AddCommand(g.clusterInit(), g.clusterWait(), g.clusterStatus(), g.clusterJoin(), g.clusterRemove(), g.clusterTransfer(),
+	cmd.AddCommand(g.clusterInit(), g.clusterStatus(), g.clusterJoin(), g.clusterRemove(), g.clusterTransfer(),
 		g.workerCommand(), g.doctorCommand(), g.backupCommand(), g.restoreCommand(), g.tlsCommand(), g.secretsKeyCommand(), audit)
 	return cmd
 }
 
 func (g *Group) clusterStatus() *cobra.Command {
-	return &cobra.Command{
-		Use:     "status",
-		Short:   "Show the nodes, the leader and their progress",
-		Example: "  windrow cluster status\n  windrow cluster status -o json",
+	var wait bool
+	timeout := 5 * time.Minute
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show the nodes, the leader and the progress of replication",
+		Long: `Show the nodes, the leader and the progress of replication.
+
+With --wait, first wait until the cluster has a leader and every server has caught up. Use
+this after you start, upgrade or replace a server, before you move on to the next one.`,
+		Example: "  windrow cluster status\n  windrow cluster status --wait --timeout 1h",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			s, err := c.Cluster.Get(cmd.Context())
+			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
+			defer cancel()
+			read := c.Cluster.Get
+			if wait {
+				read = func(ctx context.Context) (*wire.Cluster, error) { return g.waitForServers(ctx, c) }
+			}
+			s, err := read(ctx)
 			if err != nil {
 				return err
 			}
 			return g.showCluster(s)
 		}),
 	}
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until all servers are up and have caught up")
+	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "give up after this `DURATION`")
+	return cmd
 }
 
 func (g *Group) showCluster(s *wire.Cluster) error {
@@ -145,7 +160,7 @@ func (g *Group) firstServer() string {
 func (g *Group) clusterRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:               "remove NODE",
-		Short:             "Delete a node from the cluster permanently",
+		Short:             "Remove a node from the cluster permanently",
 		Example:           "  windrow cluster remove node-3",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.NodeIDs),
@@ -185,11 +200,13 @@ func (g *Group) workerList() *cobra.Command {
 		Example: "  windrow cluster worker list",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			t := terminal.NewTable("NODE", "STATE", ">BUSY", ">CONCURRENCY", "?>CPU", "?>MEMORY", "?>DISK FREE", "QUEUES", "?LABELS", "?CONNECTED", "?>PREFETCH")
+			t := terminal.NewTable("NODE", "STATE", ">BUSY", ">CONCURRENCY", "?>CPU", "?>MEMORY", "?>DISK FREE", "QUEUES", "?LABELS", "?CONNECTED", "?>PREFETCH",
+				"?NAMESPACES", "?MISSING SANDBOX LAYERS")
 			return cli.ShowList(g.app, c.Workers.List(cmd.Context()), 0, t, func(w wire.Worker) []string {
 				return []string{w.ID, cli.WorkerState(&w, g.app.Now()), fmt.Sprint(w.Outstanding),
 					fmt.Sprint(w.Concurrency), cli.CPUUse(&w.MachineUsage), cli.MemoryUse(&w.MachineUsage),
-					cli.DiskFree(&w.MachineUsage), cli.ServedQueues(&w), strings.Join(w.Labels, ","), g.app.Ago(w.ConnectedAt.Time), fmt.Sprint(w.Prefetch)}
+					cli.DiskFree(&w.MachineUsage), cli.ServedQueues(&w), strings.Join(w.Labels, ","), g.app.Ago(w.ConnectedAt.Time), fmt.Sprint(w.Prefetch),
+					strings.Join(w.Namespaces, ","), strings.Join(w.MissingLayers, ",")}
 			})
 		}),
 	}
@@ -197,30 +214,6 @@ func (g *Group) workerList() *cobra.Command {
 
 // askClusterEvery is the time between two looks at the cluster.
 const askClusterEvery = 200 * time.Millisecond
-
-func (g *Group) clusterWait() *cobra.Command {
-	timeout := 5 * time.Minute
-	cmd := &cobra.Command{
-		Use:   "wait",
-		Short: "Wait until all servers run and have all data",
-		Long: `Wait until the cluster has a leader, and each server votes and has all data of the time
-when the command started. Use it after you have started, upgraded or replaced a server,
-before you continue with the next one.`,
-		Example: "  windrow cluster wait\n  windrow cluster wait --timeout 1h",
-		Args:    cli.ArgCount(0, 0),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
-			defer cancel()
-			s, err := g.waitForServers(ctx, c)
-			if err != nil {
-				return err
-			}
-			return g.showCluster(s)
-		}),
-	}
-	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "give up after this `DURATION`")
-	return cmd
-}
 
 // waitForServers returns the status of the cluster once all servers are ready. Until then,
 // it prints what it waits for. A new cluster stores the administrator's token just after it
@@ -275,9 +268,9 @@ func (g *Group) doctorCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what is wrong with the cluster, and what to do",
-		Long: `Examine all nodes of the cluster: their clocks, disks, limits, certificates, versions,
-secrets and sandboxes. The command says what is wrong and what to do about it. The exit
-code is 1 if there is an error, and 0 if there are only warnings.`,
+		Long: `Check the clocks, disks, limits, certificates, versions, secrets and sandboxes of all nodes,
+and suggest a fix for each problem. The exit code is 1 if there is an error, and 0 if there
+are only warnings.`,
 		Example: "  windrow cluster doctor\n  windrow cluster doctor -o json",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {

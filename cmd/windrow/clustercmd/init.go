@@ -47,8 +47,8 @@ func (g *Group) clusterInit() *cobra.Command {
 content to /etc/windrow on that node, and start the service windrowd there. The servers
 then find each other and create the cluster.
 
-HOST is the IP address or DNS name at which other nodes and clients reach the node;
-separate several by commas. Nodes that only run tasks get fewer rights with --worker.
+HOST is the IP address or DNS name at which other nodes and clients reach the node; separate
+several by commas. Nodes that only run tasks get fewer permissions with --worker.
 
 To use the cluster as administrator, run ". windrow-cluster/admin.env" in your shell.
 
@@ -69,7 +69,7 @@ options at the end of each windrowd.yaml.`,
 			}
 			for _, n := range nodes {
 				if !regexp.MustCompile(nodeName).MatchString(n.name) {
-					return cli.Usagef("%q is not a name for a node: use up to 63 letters, digits, '-', '_' and '.', as in n1=10.0.0.1", n.name)
+					return cli.Usagef("%q is not a valid node name: use up to 63 letters, digits, '-', '_' and '.', as in n1=10.0.0.1", n.name)
 				}
 			}
 			if err := checkAddresses(nodes); err != nil {

@@ -30,12 +30,12 @@ func (g *Group) restoreCommand() *cobra.Command {
 object on an S3 server.
 
 The command first verifies the whole backup, and uploads it before it changes anything. If
-it breaks off, repeat it: it continues where it stopped.
+it is interrupted, run it again to resume.
 
-Start the servers of the new cluster with the --secrets-key-file of the old one, because
-the backup does not contain that key. After the restore, the tokens of the backup
-are valid, also those that you have revoked since. With --replace, the cluster keeps its
-own tokens and its audit log instead.`,
+Start the servers of the new cluster with the --secrets-key-file of the old one, because the
+backup does not contain that key. After the restore, the tokens of the backup are valid,
+including any that you revoked later. With --replace, the cluster keeps its own tokens and
+its audit log instead.`,
 		Example: "  windrow cluster restore windrow.backup\n" +
 			"  windrow cluster restore s3://backups/windrow/windrow-2026-12-24T03-00-00Z.backup\n  windrow cluster restore --replace " +
 			"windrow.backup",
@@ -66,7 +66,7 @@ own tokens and its audit log instead.`,
 	}
 	cmd.Flags().BoolVar(&r.replace, "replace", false, "restore into a cluster that is in use, and delete all its data except tokens and the audit log")
 	cmd.Flags().BoolVar(&r.withoutKey, "without-secrets-key", false,
-		"restore although the servers lack the key of the backup's secrets; set all secrets again afterwards")
+		"restore without the key that encrypts the backup's secrets; you must then set all secrets again")
 	return cmd
 }
 

@@ -123,7 +123,7 @@ func (g *Group) secretsKeyDelete() *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete KEY",
 		Short: "Delete an old key from all servers",
-		Long: `Delete an old key from all servers. The cluster refuses this while the key encrypts secrets.
+		Long: `Delete an old key from all servers. This fails while any secret is still encrypted with it.
 Keep a copy as long as you keep backups from before the rotation.
 
 If the key is also in a --secrets-key-file, delete its line there. Otherwise, the server

@@ -44,10 +44,10 @@ to add nodes, or to renew certificates before they expire.
 
 HOST is the IP address or DNS name at which other nodes and clients reach the server;
 separate several by commas. The files of the server n1 are n1.pem and n1.key. Nodes that
-only run tasks get fewer rights with --worker.
+only run tasks get fewer permissions with --worker.
 
 Copy ca.pem to all nodes and clients, and the files of each node to that node only. Keep
-ca.key offline: everybody who has it can join the cluster.`,
+ca.key offline: anyone who has it can join the cluster.`,
 		Example: `  windrow cluster tls init n1=10.0.0.1 n2=10.0.0.2,n2.example.com n3=10.0.0.3 --worker w1=10.0.0.9
   windrowd --tls-ca ca.pem --tls-cert n1.pem --tls-key n1.key --raft-addr 10.0.0.1:8090`,
 		Args: cli.ArgCount(0, -1),
@@ -74,7 +74,7 @@ ca.key offline: everybody who has it can join the cluster.`,
 				files = append(files, n.name+".pem", n.name+".key")
 			}
 			if len(files) == 0 {
-				return cli.Usagef("the authority %s exists already: name the nodes that need certificates, such as n1=10.0.0.1", filepath.Join(dir, caCertName))
+				return cli.Usagef("the certificate authority %s already exists: name the nodes that need certificates, such as n1=10.0.0.1", filepath.Join(dir, caCertName))
 			}
 			for i := range files {
 				files[i] = filepath.Join(dir, files[i])
@@ -129,7 +129,7 @@ func parseNodes(servers, workers, limits []string) (nodes []certifiedNode, err e
 		}
 		n.name = name
 		if !filepath.IsLocal(name) || filepath.Base(name) != name || names[name] {
-			return nil, cli.Usagef("%q: each node needs a name of its own, which is also that of its files", text)
+			return nil, cli.Usagef("%q: each node needs a unique name, which is also used for its files", text)
 		}
 		names[name] = true
 		nodes = append(nodes, n)

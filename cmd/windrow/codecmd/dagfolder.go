@@ -68,6 +68,6 @@ func (g *Group) tryUpload(ctx context.Context, c *loader.Code, name string) (*wi
 			return m, err
 		}
 	}
-	g.app.Note("no node accepts uploads from you, so the check runs on this machine, without variables, connections and pools")
+	g.app.Note("there is no node that you can upload to, so the check runs on this machine, without variables, connections and pools")
 	return localrun.Upload(ctx, c, name)
 }

@@ -56,13 +56,13 @@ func (g *Group) DevCommand() *cobra.Command {
 	var once bool
 	cmd := &cobra.Command{
 		Use:   "dev [PATH]",
-		Short: "Start a node, upload code whenever it changes, and show its logs",
-		Long: `Upload the code in a folder or file as a new version and, with --task, run one of its
-tasks. Repeat this whenever a file changes, until you interrupt the command. Python and
-JavaScript code is packed as by windrow push, other code is compiled.
+		Short: "Start a local node and upload your code whenever it changes",
+		Long: `Upload the code in a folder or file as a new version and, with --task, run one of its tasks.
+Repeat this whenever a file changes, until you interrupt the command. Python and JavaScript
+are packaged as in "windrow push", and other languages are compiled.
 
-If no node runs at the local address, the command starts one, with its data in
-./windrow-data. It opens the web UI, and shows what the module's tasks print.
+If no local node is running, the command starts one, with its data in ./windrow-data. It
+opens the web UI, and shows what the module's tasks print.
 
 A Go module that uses the SDK is built as a reactor, any other Go program as a
 command. A folder without a Go program is built by its build.sh, which gets the output
@@ -89,21 +89,21 @@ file as its argument. After an error, the command waits for the next change. Wit
 					return err
 				}
 			default:
-				if err := flags.Refuse(cmd, "name it with --task"); err != nil {
+				if err := flags.Refuse(g.app.In, "name it with --task"); err != nil {
 					return err
 				}
 			}
 			return d.start(cmd.Context(), once)
 		},
 	}
-	cmd.Flags().StringVar(&d.name, "name", "", "`NAME` of the module (default that of the project, folder or file)")
+	cmd.Flags().StringVar(&d.name, "name", "", "`NAME` of the module (default: the name of the project, folder or file)")
 	cmd.Flags().StringVar(&task, "task", "", "run this `TASK` of the module after each upload")
 	cmd.Flags().BoolVar(&once, "once", false, "build, upload and run once")
-	callargs.AddFlags(g.app, cmd, &flags)
 	cmd.Flags().BoolVar(&d.noBrowser, "no-browser", false, "do not open the web UI")
 	cmd.Flags().BoolVar(&d.logs, "logs", true, "print the logs of the module's tasks to stderr")
 	cmd.Flags().BoolVarP(&d.raw, "raw-output", "r", false, "print a string result without quotes")
 	g.app.Packages.Add(cmd)
+	callargs.AddFlags(g.app, cmd, &flags)
 	return cmd
 }
 
@@ -409,7 +409,7 @@ const (
 func (g *Group) startNode(ctx context.Context, address netip.AddrPort) (stop func(), err error) {
 	program, err := nodeProgram()
 	if err != nil {
-		return nil, cli.Usagef("no node runs at %s, and windrowd is not installed: put it beside windrow, or set WINDROW_SERVER", address)
+		return nil, cli.Usagef("no node is running at %s, and windrowd is not installed: put it beside windrow, or set WINDROW_SERVER", address)
 	}
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	raft := cmp.Or(os.Getenv("WINDROW_RAFT_ADDR"), netip.AddrPortFrom(address.Addr(), address.Port()+raftPortOffset).String())
@@ -434,7 +434,7 @@ func (g *Group) startNode(ctx context.Context, address netip.AddrPort) (stop fun
 		case <-tick.C:
 		case <-ended:
 			stop()
-			return nil, cli.Usagef("the node has not started: fix the error above, or choose " +
+			return nil, cli.Usagef("the node failed to start: fix the error above, or choose " +
 				"other ports with --server http://127.0.0.1:PORT and WINDROW_RAFT_ADDR")
 		case <-ctx.Done():
 			stop()

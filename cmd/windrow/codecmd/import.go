@@ -75,21 +75,20 @@ func (r *projectReport) localPaths(local func(string) string) {
 func (g *Group) ImportCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "import",
-		Short: "Check what of a Celery or Airflow project runs as it is",
-		Long: `Read a project for Celery or Airflow, and print what runs in Windrow as it is, what must
-change, and where. This needs no node and changes nothing. Upload the project with
-windrow push. The exit code is 1 if something must change.`,
+		Short: "Check whether a Celery or Airflow project is compatible",
+		Long: `Check a Celery or Airflow project, and report what works unchanged on Windrow and what you
+need to change. You do not need a node, and nothing is uploaded until you run "windrow
+push". The exit code is 1 if something must change.`,
 		Example: "  windrow import celery proj.celery:app\n  windrow import airflow dags/",
 	})
 	cmd.AddCommand(
 		g.importKind("celery", "APPLICATION", "Check a Celery application", "windrow import celery proj.celery:app",
-			`Check a Celery application, which is named as for "celery -A". Its code runs only in a
+			`Check a Celery application, named as you would for "celery -A". Its code runs only in a
 sandbox, unless you add --compare. That also loads it as a worker does, in your own Python,
 and prints the differences in tasks, signal receivers, translations, time zones and
 periodic tasks.`),
 		g.importKind("airflow", "PATH", "Check Airflow's DAG files", "windrow import airflow dags/",
-			`Check a folder with Airflow's DAG files, or one of them, with the checks of an upload. If a
-node is reachable, it does this as a dry run, with its variables, connections and pools.`),
+			`Check an Airflow DAG file, or a folder of them, in the same way as an upload. If a node is reachable, the check is a dry run on that node, with its variables, connections and pools.`),
 	)
 	return cmd
 }
@@ -110,7 +109,7 @@ func (g *Group) importKind(kind, argument, short, example, long string) *cobra.C
 			}
 			if compare {
 				program = cmp.Or(program, workerPython(dir))
-				g.app.Note("--compare runs the code of the project on this machine, with your rights, in " + program)
+				g.app.Note("--compare runs the code of the project on this machine, with your permissions, in " + program)
 			}
 			read := g.readProject
 			if kind == "airflow" {
@@ -134,7 +133,7 @@ func (g *Group) importKind(kind, argument, short, example, long string) *cobra.C
 	}
 	if kind == "celery" {
 		cmd.Flags().BoolVar(&compare, "compare", false, "also load the project in your own Python, and print the differences")
-		cmd.Flags().StringVar(&program, "python", "", "`PATH` of the Python for --compare (default that of the virtual environment)")
+		cmd.Flags().StringVar(&program, "python", "", "`PATH` of the Python for --compare (default: the virtual environment's)")
 	}
 	g.app.Packages.Add(cmd)
 	return cmd
@@ -146,7 +145,7 @@ func (r *projectReport) verdict() error {
 	case len(r.Faults) > 0, slices.ContainsFunc(r.Parts, func(p projectPart) bool { return len(p.Faults) > 0 }):
 		return cli.FailCheck(errors.New("the project needs changes"))
 	case slices.ContainsFunc(r.Comparison, func(c comparison) bool { return c.differs() }):
-		return cli.FailCheck(errors.New("the project loads differently than in a worker"))
+		return cli.FailCheck(errors.New("the project loads differently in the sandbox than in a Celery worker"))
 	}
 	return nil
 }
@@ -338,7 +337,7 @@ func (r *projectReport) connections() (lines []string) {
 		if s.Host == "" && s.Variable != "" {
 			place += ", with the host in " + s.Variable + ": set that variable in pyproject.toml, under [tool.windrow.env]"
 		}
-		lines = append(lines, "windrow connection put "+name+" "+s.url(), place)
+		lines = append(lines, "windrow connection set "+name+" "+s.url(), place)
 	}
 	for _, name := range r.Connections {
 		address := "URL"
@@ -348,7 +347,7 @@ func (r *projectReport) connections() (lines []string) {
 		if net.ParseIP(name) != nil || strings.Contains(name, ".") { // a host, for which any name will do
 			name, address = "NAME", "SCHEME://"+name+":PORT"
 		}
-		lines = append(lines, "windrow connection put "+name+" "+address)
+		lines = append(lines, "windrow connection set "+name+" "+address)
 	}
 	return lines
 }

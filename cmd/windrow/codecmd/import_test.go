@@ -26,15 +26,15 @@ Change these first:
   shop.py:1: lxml needs compiled code
 
 Create these connections, unless they exist:
-  windrow connection put db postgresql://app@db.internal:5433/shop --ask-password
+  windrow connection set db postgresql://app@db.internal:5433/shop --ask-password
     for shop.py:4
-  windrow connection put redis redis://127.0.0.1/2
+  windrow connection set redis redis://127.0.0.1/2
     for shop.py:5
-  windrow connection put reports URL
+  windrow connection set reports URL
     for shop.py:6, with the host in REPORTS: set that variable in pyproject.toml, under [tool.windrow.env]
-  windrow connection put localhost http://localhost:8000
+  windrow connection set localhost http://localhost:8000
     for shop.py:7
-  windrow connection put warehouse URL
+  windrow connection set warehouse URL
 `
 	if got := r.text("shop:app"); got != want {
 		t.Errorf("got:\n%s", got)

@@ -45,9 +45,9 @@ func (g *Group) moduleInspect() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "inspect PATH|NAME",
 		Short: "Show what a module contains, and whether a node would accept it",
-		Long: `Check a module in the same way as a node, and show its kind, its imports and exports,
-and its errors. For source code, show the files that windrow push uploads. Local files
-need no node. A NAME is downloaded from a node.`,
+		Long: `Validate a module as a node would, and show its kind, imports, exports and errors. For
+source code, show the files that windrow push uploads. Pass a local path to work offline, or
+a NAME to download the module from the cluster.`,
 		Example:           "  windrow module inspect build/sums.wasm\n  windrow module inspect job.py\n  windrow module inspect sums --version 1",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.ModuleNames),
@@ -67,7 +67,7 @@ need no node. A NAME is downloaded from a node.`,
 			return g.app.Show(v, v.fields)
 		},
 	}
-	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` of module NAME (default the newest)")
+	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` of module NAME (default: the latest)")
 	return cmd
 }
 

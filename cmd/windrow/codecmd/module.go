@@ -28,7 +28,7 @@ func (g *Group) ModuleCommand() *cobra.Command {
 		Short:   "Show, stop and delete modules, and build wheels for them",
 		Example: "  windrow module list\n  windrow module show job",
 	})
-	cmd.AddCommand(g.moduleList(), g.moduleShow(), g.moduleInspect(), g.moduleRemove(), g.moduleDownload(), g.moduleStop(), g.moduleResume(), g.wheelCommand())
+	cmd.AddCommand(g.moduleList(), g.moduleShow(), g.moduleInspect(), g.moduleDelete(), g.moduleDownload(), g.moduleStop(), g.moduleResume(), g.wheelCommand())
 	return cmd
 }
 
@@ -78,7 +78,7 @@ func (g *Group) moduleShow() *cobra.Command {
 			return g.app.Show(m, func(f *terminal.Fields) { g.moduleFields(f, m) })
 		}),
 	}
-	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` (default the newest)")
+	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` (default: the latest)")
 	return cmd
 }
 
@@ -151,13 +151,13 @@ func numbers(list []uint32) string {
 	return strings.Join(words, ", ")
 }
 
-func (g *Group) moduleRemove() *cobra.Command {
+func (g *Group) moduleDelete() *cobra.Command {
 	var version uint32
 	cmd := &cobra.Command{
-		Use:               "remove NAME",
+		Use:               "delete NAME",
 		Short:             "Delete a module, or one version of it",
 		Long:              "Delete a module with all its versions, or with --version only one of them. This fails\nwhile unfinished tasks or runs use it.",
-		Example:           "  windrow module remove sums --version 1\n  windrow module remove sums",
+		Example:           "  windrow module delete sums --version 1\n  windrow module delete sums",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.ModuleNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -211,7 +211,7 @@ func (g *Group) moduleDownload() *cobra.Command {
 			return g.app.Say(m, "wrote %s: %s version %d, %s", file, m.Name, m.Version, terminal.Size(m.Size))
 		}),
 	}
-	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` (default the newest)")
+	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` (default: the latest)")
 	cmd.Flags().StringVar(&file, "file", "", "`FILE` to write, - for standard output (default NAME.wasm, or NAME.tar.gz for source code)")
 	return cmd
 }
@@ -244,7 +244,7 @@ func (g *Group) moduleStop() *cobra.Command {
 	cmd := g.moduleControl("stop", (*windrow.ModuleService).Stop, "module %s is stopped")
 	cmd.Short = "Stop a module, including its running tasks"
 	cmd.Long = "Stop the running tasks of a module, and start no new ones until you resume it. New\ncalls are rejected. Waiting tasks are kept. " +
-		"Stopped tasks wait again, unless they run at\nmost once."
+		"Interrupted tasks return to their queues,\nunless they run at most once."
 	return cmd
 }
 

@@ -49,31 +49,36 @@ func (g *Group) PushCommand() *cobra.Command {
 	var p push
 	cmd := &cobra.Command{
 		Use:   "push PATH",
-		Short: "Upload Python, JavaScript or Wasm code and list its tasks",
-		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .js
-or .wasm file, a folder, or - for standard input. The module has the name in the folder's
-pyproject.toml, or else that of the file or folder. So the function price in job.py becomes
-the task job.price. The same code again creates no new version.
+		Short: "Upload Python, JavaScript or Wasm code, or a workflow definition",
+		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .js or
+.wasm file, a folder, or - for standard input. The module takes its name from
+pyproject.toml, or else from the file or folder, so the function price in job.py becomes the
+task job.price. Pushing unchanged code does not create a new version.
 
-A Python file can import the files beside it. Its dependencies come from the block
-"# /// script" at its top, those of a folder from requirements.txt or pyproject.toml.
-They are installed with your uv or pip, as wheels for WebAssembly. None of their code
-runs on this machine, unless you name a package with --build. A folder with a program
-in Go is compiled first. So is one with a build.sh, if you add --run-build-script.
+A .yaml, .yml or .json file is a workflow definition. The workflow is named after the file.
+
+A Python file can import the files next to it, and lists its dependencies in an inline
+"# /// script" block. A folder lists them in requirements.txt or pyproject.toml. Your uv or
+pip installs them as WebAssembly wheels, and none of their code runs on this machine unless
+you name a package with --build. A Go project is compiled first. A folder with a build.sh
+is built only if you add --run-build-script.
 
 A name such as proj.celery:app is a Celery application in the current folder, as for
-"celery -A". The module has the name of its top package.
+"celery -A". The module is named after its top-level package.
 
-A folder with Airflow's DAG files uploads file by file. A broken file keeps its last good
+A folder of Airflow DAGs is uploaded one file at a time. A broken file keeps its last good
 version, and the command lists its error and exits with code 4.`,
-		Example: "  windrow push job.py\n  windrow push shop/ --dry-run\n  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
+		Example: "  windrow push job.py\n  windrow push shop/ --dry-run\n  windrow push etl.yaml\n  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p.path = args[0]
+			if isWorkflowFile(p.path) {
+				return g.pushWorkflow(cmd, &p)
+			}
 			return g.push(cmd.Context(), &p)
 		},
 	}
-	cmd.Flags().StringVar(&p.name, "name", "", "`NAME` of the module (default that of the project, file or folder)")
+	cmd.Flags().StringVar(&p.name, "name", "", "`NAME` of the module (default: the name of the project, folder or file)")
 	p.flags(cmd)
 	g.app.Packages.Add(cmd)
 	return cmd
@@ -92,7 +97,7 @@ func (g *Group) push(ctx context.Context, p *push) (err error) {
 		return cli.Usagef("%q is not a valid module name: set one with --name. %s", name, cli.ModuleNameRule)
 	}
 	if loader.NeedsCompiler(p.path) && !loader.HasFile(p.path, "*.go") && !p.runScript {
-		return cli.Usagef("%s would run on this machine, with your rights: add --run-build-script if you trust it", filepath.Join(p.path, loader.BuildScript))
+		return cli.Usagef("%s would run on this machine, with your permissions: add --run-build-script if you trust it", filepath.Join(p.path, loader.BuildScript))
 	}
 	tmp, err := os.MkdirTemp("", "windrow-push")
 	if err != nil {
@@ -212,7 +217,7 @@ func (g *Group) warnOfChanges(m *wire.Module) {
 	for _, c := range m.Changes {
 		switch details := strings.Join(c.Details, ", "); {
 		case c.Change == wire.ChangeMissing:
-			g.app.Note(fmt.Sprintf("the %s %s does not exist (%s): create it with windrow %[1]s put %[2]s", c.Kind, c.Name, details))
+			g.app.Note(fmt.Sprintf("the %s %s does not exist (%s): create it with windrow %[1]s set %[2]s", c.Kind, c.Name, details))
 		case c.Change == wire.ChangeBroken:
 			g.app.Note(fmt.Sprintf("the %s %s %s, which this version no longer has: change it, or use windrow rollback %s", c.Kind, c.Name, details, m.Name))
 		case c.Change == wire.ChangeRemoved && c.Kind != "task" && !slices.Contains(removed, c.Name):

@@ -10,7 +10,6 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,7 +18,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -41,52 +39,6 @@ import (
 
 // closeWithin limits how long the sandbox can take to end.
 const closeWithin = 5 * time.Second
-
-// runLocal runs one attempt in a sandbox on this machine.
-func runLocal(ctx context.Context, a *cli.App, l *Attempt) error {
-	m, script, err := Module(ctx, a, l.File, l.module, loader.Options{})
-	if err != nil {
-		return err
-	}
-	if script != nil {
-		defer func() { _ = os.Remove(m.Path) }() // the system deletes it later
-		m.Env, err = Environment(script.References())
-		if err != nil {
-			return err
-		}
-	}
-	h, closeHost, err := StartHost()
-	if err != nil {
-		return err
-	}
-	defer closeHost()
-	if err := h.Compile(ctx, m); err != nil {
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case script != nil:
-			return &loader.LoadError{Path: l.File, Script: script, Detail: err.Error()}
-		}
-		return &loader.RejectedError{Err: err}
-	}
-	attempt, err := l.attempt(ctx, h, m)
-	if err != nil {
-		return err
-	}
-	w := &cli.TaskWatcher{Out: a.Err, Terminal: a.ErrScreen.Terminal, Log: l.Logs}
-	if w.Log {
-		attempt.OnLog = func(text []byte) { _ = w.Text(string(text)) } // fails only if the terminal is gone
-	}
-	if w.Terminal {
-		attempt.OnProgress = func(b []byte) { _ = w.Progress(b) }
-	}
-	r, err := l.runWithFiles(ctx, a, h, attempt)
-	w.Clear()
-	if err != nil {
-		return err
-	}
-	return tellLocal(a, l, attempt, &r)
-}
 
 // Environment takes the environment variables that refer to secrets or variables from this
 // process, because there is no cluster.
@@ -185,154 +137,6 @@ func attemptOnce(ctx context.Context, h *host.Host, at *host.Attempt) (host.Resu
 		<-got
 		return host.Result{}, ctx.Err()
 	}
-}
-
-// manifest is the part of a module's manifest that one attempt needs.
-type manifest struct {
-	Tasks []struct {
-		Name     string `json:"name"`
-		Defaults struct {
-			Timeout     *wire.Duration `json:"timeout"`
-			SoftTimeout *wire.Duration `json:"soft_timeout"`
-			CPUTimeout  *wire.Duration `json:"cpu_timeout"`
-			Memory      *wire.Size     `json:"memory"`
-			Outputs     []string       `json:"outputs"`
-		} `json:"defaults"`
-	} `json:"tasks"`
-}
-
-// attempt converts the command line to an attempt for the host.
-func (l *Attempt) attempt(ctx context.Context, h *host.Host, m host.Module) (*host.Attempt, error) {
-	at := &host.Attempt{Module: m, Task: l.Task, Number: 1, Output: l.call.Output, Args: l.call.Argv, ID: newTaskID()}
-	timeout, soft, cpu, memory := l.call.Timeout, l.call.SoftTimeout, l.call.CPUTimeout, l.call.Memory
-	if m.Kind != host.KindCommand {
-		text, err := h.Describe(ctx, m)
-		if err != nil {
-			return nil, &loader.RejectedError{Err: err}
-		}
-		var has manifest
-		if err := json.Unmarshal(text, &has); err != nil {
-			return nil, &loader.RejectedError{Err: fmt.Errorf("read the module's task list: %w", err)}
-		}
-		var names []string
-		for _, t := range has.Tasks {
-			names = append(names, t.Name)
-		}
-		if at.Task == "" && len(names) == 1 {
-			at.Task = names[0]
-		}
-		n := slices.Index(names, at.Task)
-		switch {
-		case at.Task == "":
-			return nil, cli.Usagef("%s has several tasks; choose one with --task: %s", l.File, strings.Join(names, ", "))
-		case n < 0:
-			return nil, cli.Usagef("%s has no task %q; its tasks are %s", l.File, at.Task, strings.Join(names, ", "))
-		}
-		d := has.Tasks[n].Defaults
-		if l.call.Outputs == nil {
-			l.call.Outputs = d.Outputs
-		}
-		timeout, soft, cpu, memory = first(timeout, d.Timeout), first(soft, d.SoftTimeout), first(cpu, d.CPUTimeout), first(memory, d.Memory)
-	} else if at.Task == "" {
-		at.Task = "main"
-	} else if at.Task != "main" {
-		return nil, cli.Usagef("%s is a command module: its only task is main, not %q", l.File, at.Task)
-	}
-	if timeout != nil {
-		at.Timeout = timeout.Std()
-	}
-	if soft != nil {
-		at.SoftTimeout = soft.Std()
-	}
-	if cpu != nil {
-		at.CPUTimeout = cpu.Std()
-	}
-	if memory != nil {
-		at.MemoryLimit = int64(*memory)
-	} else if m.Language == "python" {
-		at.MemoryLimit = queue.DefaultPythonMemory
-	}
-	err := setCommandOptions(at, &l.call)
-	if err == nil {
-		at.Input, err = localInput(m.Kind, &l.call)
-	}
-	return at, err
-}
-
-func first[T any](a, b *T) *T {
-	if a != nil {
-		return a
-	}
-	return b
-}
-
-// localInput returns the input that a node would pass to the guest.
-func localInput(kind string, call *wire.Call) ([]byte, error) {
-	if kind == host.KindCommand && call.Input != nil {
-		var text string
-		var raw []byte
-		var err error
-		switch call.Stdin {
-		case "raw":
-			err = json.Unmarshal(call.Input, &text)
-			raw = []byte(text)
-		case "base64":
-			err = json.Unmarshal(call.Input, &raw)
-		default:
-			return call.Input, nil
-		}
-		if err != nil {
-			return nil, cli.Usagef("--raw: %w", err)
-		}
-		return raw, nil
-	}
-	given := struct {
-		Args   json.RawMessage `json:"args"`
-		Kwargs json.RawMessage `json:"kwargs"`
-		Input  json.RawMessage `json:"input,omitempty"`
-	}{json.RawMessage("[]"), json.RawMessage("{}"), call.Input}
-	if call.Args != nil {
-		given.Args = call.Args
-	}
-	if call.Kwargs != nil {
-		given.Kwargs = call.Kwargs
-	}
-	return json.Marshal(given)
-}
-
-// tellLocal prints the outcome in the same way as await.
-func tellLocal(a *cli.App, l *Attempt, at *host.Attempt, r *host.Result) error {
-	o := &r.Outcome
-	t := &wire.Task{ID: at.ID.String(), Task: l.module + "." + at.Task, Module: l.module, State: wire.StateSuccess,
-		Args: l.call.Args, Kwargs: l.call.Kwargs, Input: l.call.Input, Argv: l.call.Argv, Result: o.Result, Attempt: 1, Delivery: 1, LogBytes: o.LogLen,
-		StartedAt: wire.At(o.Started), FinishedAt: wire.At(o.Finished), Usage: &wire.Usage{WallMS: float64(o.Usage.WallNanos) / 1e6,
-			CPUMS: float64(o.Usage.CPUNanos) / 1e6, MemoryBytes: o.Usage.MemoryBytes}}
-	t.Files = outputsOf(o)
-	if o.Artifacts.Exited() {
-		t.ExitCode = &o.Artifacts.ExitCode
-	}
-	failed := &cli.TaskError{ID: t.Task, Local: true, Log: o.LogLen > 0 && !l.Logs}
-	if !o.OK {
-		t.State, t.Result = wire.StateFailure, nil
-		t.Error = &wire.Error{Type: o.Error.Type, Message: o.Error.Message, ExitCode: o.Error.ExitCode, Trace: o.Error.Trace}
-		failed.State, failed.Kind, failed.Message = t.State, o.Error.Type, o.Error.Message
-	}
-	var err error
-	switch {
-	case a.JSON():
-		err = a.PrintJSON(t)
-	case l.Stdout:
-		err = cli.CopyText(a.Out, bytes.NewReader(o.Artifacts.StdoutData), a.Screen.Terminal)
-	case o.OK:
-		err = a.PrintResult(t.Result, l.Raw)
-	}
-	if err != nil || o.OK {
-		return err
-	}
-	if t.Error.Trace != "" && l.Logs {
-		_ = cli.CopyText(a.Err, strings.NewReader(strings.TrimRight(t.Error.Trace, "\n")+"\n"), a.ErrScreen.Terminal) // see OnLog
-	}
-	return failed
 }
 
 // newTaskID returns a new id, as a node does.
@@ -444,7 +248,7 @@ func Replay(ctx context.Context, a *cli.App, id string) error {
 		return fmt.Errorf("read the record: %w", err)
 	}
 	fmt.Fprintln(a.Err, "replaying the last failed attempt on this machine, without any request; the first time, its code is compiled")
-	a.Remark("A replay runs the code that has failed, not your files. To try a fix, with real requests: windrow task debug %s", a.ID(id))
+	a.Remark("A replay runs the code that has failed, not your files. To try a fix, with real requests: windrow task replay %s --live", a.ID(id))
 	at.Module, err = (recordCode{c: c, task: id}).module(ctx, record)
 	if err != nil {
 		return err
@@ -480,14 +284,14 @@ func Replay(ctx context.Context, a *cli.App, id string) error {
 	case err != nil:
 		return err
 	case e == nil:
-		return errors.New("the function has ended without an error in the replay: see why the task has failed with windrow task get")
+		return errors.New("the replay finished without an error: use `windrow task show` to see why the task failed")
 	case !r.Began:
 		return fmt.Errorf("start the replay: %s", e.Message)
 	default:
 		if !bytes.Contains(log, []byte(e.Trace)) && !bytes.Contains(log, []byte("(Pdb) ")) {
 			at.OnLog([]byte(e.Trace + "\n"))
 		}
-		return &cli.TaskError{ID: id, Local: true, State: wire.StateFailure, Kind: e.Type, Message: e.Message}
+		return &cli.TaskError{ID: id, Replayed: true, State: wire.StateFailure, Kind: e.Type, Message: e.Message}
 	}
 }
 

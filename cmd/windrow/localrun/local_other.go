@@ -10,10 +10,6 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func runLocal(context.Context, *cli.App, *Attempt) error {
-	return cli.Usagef("--local needs Linux or macOS: upload the module to a node with windrow push PATH")
-}
-
 // Upload fails, because this system has no sandbox.
 func Upload(context.Context, *loader.Code, string) (*wire.Module, error) {
 	return nil, cli.Usagef("without a node, this command needs Linux or macOS: name one with --server")
@@ -21,5 +17,5 @@ func Upload(context.Context, *loader.Code, string) (*wire.Module, error) {
 
 // Replay fails, because this system has no sandbox.
 func Replay(context.Context, *cli.App, string) error {
-	return cli.Usagef("this command needs Linux or macOS: run the task in your own Python with windrow task debug")
+	return cli.Usagef("this command needs Linux or macOS: run the task in your own Python with --live")
 }

@@ -33,7 +33,7 @@ func PythonEntry(ctx context.Context, path string) (dir, module string, err erro
 		return "", "", err
 	}
 	if isApplication(module) || module == dagFolder {
-		return "", "", fmt.Errorf("%s has tasks of Celery, Django or Airflow: call them with their own package, and the arguments from windrow task get", path)
+		return "", "", fmt.Errorf("%s contains Celery, Django or Airflow tasks: call them through that framework, with the arguments from windrow task show", path)
 	}
 	file := moduleFile(module, files)
 	return filepath.Clean(strings.TrimSuffix(files[file], filepath.FromSlash(file))), module, nil

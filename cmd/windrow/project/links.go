@@ -28,7 +28,7 @@ func checkLinks(root, chosen string, files map[string]string) error {
 			return err
 		}
 		if target != filepath.Join(resolved, name) && !isVisibleIn(resolved, target) && !isVisibleIn(repository, target) {
-			return fmt.Errorf("a link leads from %s to %s, which is hidden or outside the project: replace the link by a copy, or remove it", name, target)
+			return fmt.Errorf("a link leads from %s to %s, which is hidden or outside the project: replace the link with a copy, or remove it", name, target)
 		}
 	}
 	return nil

@@ -59,7 +59,7 @@ func (p *packages) add(name, from, at string) error {
 	}
 	p.places[place] = dir
 	if strings.Count(place, "/") > source.MaxDepth/2 {
-		return fmt.Errorf("%s is needed by too many packages that need each other", name)
+		return fmt.Errorf("%s is required by too many packages that depend on each other", name)
 	}
 	if err := p.copy(dir, place); err != nil {
 		return err

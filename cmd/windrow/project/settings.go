@@ -74,7 +74,7 @@ func addSettings(m *source.Manifest, dir string) error {
 				m.Env[name] = map[bool]string{true: "True", false: "False"}[value]
 			}
 		default:
-			return fmt.Errorf("%s: the environment variable %s must be a text, a number, true or false", file, name)
+			return fmt.Errorf("%s: the environment variable %s must be a string, a number or a boolean", file, name)
 		}
 	}
 	return nil

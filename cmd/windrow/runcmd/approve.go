@@ -3,6 +3,7 @@ package runcmd
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -13,39 +14,51 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// runApprove returns the command approve or reject.
-func (g *Group) runApprove(verb, about string) *cobra.Command {
+func (g *Group) runApprove() *cobra.Command {
 	var as string
-	answer, done := (*windrow.StepService).Reject, "rejected"
-	if verb == "approve" {
-		answer, done = (*windrow.StepService).Approve, "approved"
-	}
+	var reject bool
 	cmd := &cobra.Command{
-		Use:   verb + " ID [STEP] [JSON]",
-		Short: about,
-		Long: about + `. This sets the field "approved" of its answer. STEP can be left out if only one waits.
-JSON has the other fields of its form. If the form has no field "approved", a rejection skips the step.`,
-		Example:           "  windrow run " + verb + " 9c41e07b publish\n  windrow run " + verb + ` 9c41e07b publish '{"comment": "checked"}' --as ann`,
+		Use:   "approve ID [STEP] [JSON]",
+		Short: "Approve or reject a step that is waiting for approval",
+		Long: `Approve a step of a workflow run, or reject it with --reject. You can leave out STEP if only
+one step is waiting. JSON fills in the approval's form.
+
+Your decision becomes the field "approved" of the step's result. If the form has no such
+field, a rejection skips the step.`,
+		Example: `  windrow run approve 9c41e07b
+  windrow run approve 9c41e07b publish '{"comment": "checked"}' --as ann
+  windrow run approve 9c41e07b publish --reject`,
 		Args:              cli.ArgCount(1, 3),
 		ValidArgsFunction: g.app.CompleteNode(),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			if len(args) == 2 && strings.HasPrefix(args[1], "{") {
 				args = []string{args[0], "", args[1]}
 			}
 			if last := args[len(args)-1]; strings.Contains(last, "=") && !json.Valid([]byte(last)) {
 				return cli.Usagef(`%s: write the fields of the form as JSON, such as '{"FIELD": VALUE}'`, last)
 			}
-			return g.tell(args, done, func(c *windrow.Client, fields json.RawMessage) (*wire.Started, error) {
-				step, err := stepToApprove(cmd.Context(), c, args)
-				if err != nil {
-					return nil, err
-				}
-				run, err := answer(c.Steps, cmd.Context(), args[0], step, as, fields)
-				return run, cli.HintIf(err, wire.CodeInvalidField, "Fill in the form: "+g.app.Path+" "+args[0]+" "+step+` '{"FIELD": VALUE}'`)
-			})
-		},
+			fields, err := cli.SentValue(args)
+			if err != nil {
+				return err
+			}
+			step, err := stepToApprove(cmd.Context(), c, args)
+			if err != nil {
+				return err
+			}
+			answer, done, flag := c.Steps.Approve, "approved", ""
+			if reject {
+				answer, done, flag = c.Steps.Reject, "rejected", " --reject"
+			}
+			run, err := answer(cmd.Context(), args[0], step, as, fields)
+			if err != nil {
+				again := fmt.Sprintf(`%s %s %s '{"FIELD": VALUE}'%s`, g.app.Path, args[0], step, flag)
+				return cli.HintIf(err, wire.CodeInvalidField, "Fill in the form: "+again)
+			}
+			return g.app.Say(run, "%s; run %s: %s", done, run.ID, run.State)
+		}),
 	}
-	cmd.Flags().StringVar(&as, "as", "", "your `NAME` if the approval has assignees; for the administrator's token, or none")
+	cmd.Flags().BoolVar(&reject, "reject", false, "reject the step instead of approving it")
+	cmd.Flags().StringVar(&as, "as", "", "answer as the assignee `NAME`; only with the admin token, or without authentication")
 	return cmd
 }
 
@@ -67,61 +80,11 @@ func stepToApprove(ctx context.Context, c *windrow.Client, args []string) (strin
 	slices.Sort(open)
 	switch {
 	case len(open) > 1:
-		return "", cli.Usagef("name one of the steps that wait for an approval: %s", strings.Join(open, ", "))
+		return "", cli.Usagef("several steps are waiting for approval, so name one: %s", strings.Join(open, ", "))
 	case run.TasksTruncated:
 		return "", cli.Usagef("name the step: `windrow status` lists the open approvals")
 	case len(open) == 0:
-		return "", cli.Usagef("no step of this run waits for an approval: `windrow run show %s` shows its steps and their answers", args[0])
+		return "", cli.Usagef("no step of this run is waiting for approval: `windrow run show %s` shows its steps and their answers", args[0])
 	}
 	return open[0], nil
-}
-
-func (g *Group) runAnswer() *cobra.Command {
-	var as string
-	cmd := &cobra.Command{
-		Use:               "answer ID STEP [JSON]",
-		Short:             "Answer an approval of a workflow run",
-		Example:           `  windrow run answer 01890a5d-ac96-774b-bcce-b30200000000 publish '{"approved": true}' --as ann`,
-		Args:              cli.ArgCount(2, 3),
-		ValidArgsFunction: g.app.CompleteNode(),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return g.tell(args, "answered", func(c *windrow.Client, value json.RawMessage) (*wire.Started, error) {
-				return c.Steps.Answer(cmd.Context(), args[0], args[1], as, value)
-			})
-		},
-	}
-	cmd.Flags().StringVar(&as, "as", "", "your `NAME` if the approval has assignees; for the administrator's token, or none")
-	return cmd
-}
-
-func (g *Group) runSignal() *cobra.Command {
-	return &cobra.Command{
-		Use:               "signal ID NAME [JSON]",
-		Short:             "Send a signal to a workflow run",
-		Example:           `  windrow run signal 01890a5d-ac96-774b-bcce-b30200000000 uploaded '{"file": "a.csv"}'`,
-		Args:              cli.ArgCount(2, 3),
-		ValidArgsFunction: g.app.CompleteFirst(cli.RunIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return g.tell(args, "sent the signal", func(c *windrow.Client, value json.RawMessage) (*wire.Started, error) {
-				return c.Runs.Signal(cmd.Context(), args[0], args[1], value)
-			})
-		},
-	}
-}
-
-// tell sends a JSON value to a run, and prints done with the state of the run.
-func (g *Group) tell(args []string, done string, do func(*windrow.Client, json.RawMessage) (*wire.Started, error)) error {
-	value, err := cli.SentValue(args)
-	if err != nil {
-		return err
-	}
-	c, err := g.app.Connect()
-	if err != nil {
-		return err
-	}
-	s, err := do(c, value)
-	if err != nil {
-		return err
-	}
-	return g.app.Say(s, "%s; run %s: %s", done, s.ID, s.State)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +18,7 @@ import (
 func (g *Group) CanvasCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "canvas",
-		Short:   "Run several tasks together: chains, groups, chords and maps",
+		Short:   "Combine tasks into chains, groups, chords and maps",
 		Example: "  windrow canvas run nightly.json\n  windrow canvas run --wait=false - < nightly.json",
 	})
 	cmd.AddCommand(g.canvasRun())
@@ -85,6 +86,9 @@ func ReadCanvas(file string, stdin io.Reader) (wire.Canvas, error) {
 	b, err := io.ReadAll(io.LimitReader(r, canvasLimit))
 	if err != nil {
 		return c, cli.Usagef("%s: %w", file, err)
+	}
+	if !utf8.Valid(b) {
+		return c, cli.Usagef("%s is not valid UTF-8: convert it, or encode binary data with base64", file)
 	}
 	if err := wire.DecodeNoCopy(b, &c); err != nil {
 		return c, cli.Usagef("%s: %w", file, err)

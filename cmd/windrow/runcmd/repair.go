@@ -25,11 +25,11 @@ func (g *Group) runRetry() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "retry ID [STEP]",
 		Short: "Run the failed steps of a workflow run again, or any step",
-		Long: `Run the failed steps of a workflow run again, and those that did not run because of them.
-With STEP, clear that step and everything downstream, so that they run again in any case.
-A finished run continues. It uses the current version of the code.
+		Long: `Retry the failed steps of a workflow run, and the steps that they blocked. With STEP, rerun
+that step and everything downstream, even if they succeeded. A finished run is reopened, and
+uses the current version of the code.
 
-In a repair, items of maps that have succeeded with the same arguments do not run again.`,
+When you retry a failed map, items that already succeeded with the same arguments are kept.`,
 		Example:           "  windrow run retry 9c41e07b\n  windrow run retry 9c41e07b load --dry-run\n  windrow run retry 9c41e07b mails --item 17",
 		Args:              cli.ArgCount(1, 2),
 		ValidArgsFunction: g.app.CompleteNode(),
@@ -79,13 +79,13 @@ In a repair, items of maps that have succeeded with the same arguments do not ru
 	f.BoolVar(&all, "all", false, "all steps, including those that succeeded")
 	f.BoolVar(&which.FailedOnly, "failed", false, "with STEP, only what has failed or did not run because of a failure")
 	f.BoolVar(&which.AllItems, "all-items", false, "all items of a failed map, including those that succeeded")
-	f.UintSliceVar(&items, "item", nil, "only this item of the map STEP, counted from 0 (repeatable)")
+	f.UintSliceVar(&items, "item", nil, "only item `N` of the map STEP, counting from 0; repeatable")
 	f.BoolVar(&which.Upstream, "upstream", false, "also everything upstream of STEP")
 	f.BoolVar(&alone, "alone", false, "only STEP, and nothing downstream")
 	f.BoolVar(&which.Past, "past", false, "also the same steps in earlier runs of the workflow")
 	f.BoolVar(&which.Future, "future", false, "also the same steps in later runs of the workflow")
 	f.BoolVar(&which.DryRun, "dry-run", false, "only list the steps")
-	cmd.Flags().Uint32Var(&which.Version, "version", 0, "continue with version `N` of the workflow's module (default the current one)")
+	cmd.Flags().Uint32Var(&which.Version, "version", 0, "continue with version `N` of the workflow's module (default: the current one)")
 	return cmd
 }
 

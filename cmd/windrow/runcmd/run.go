@@ -27,14 +27,14 @@ func (g *Group) RunCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "run",
 		Short:   "Show, retry, approve, cancel and pause runs",
-		Example: "  windrow run list --state failed\n  windrow run watch 01890a5d-ac96-774b-bcce-b30200000000",
+		Example: "  windrow run list --state failed\n  windrow run wait 01890a5d-ac96-774b-bcce-b30200000000",
 	})
 	cmd.AddCommand(
 		g.runList(),
 		g.runShow(),
-		g.runWatch(),
+		g.runWait(),
 		g.runVerb("cancel", "Cancel runs: stop running tasks, revoke waiting ones", (*windrow.RunService).Cancel),
-		g.runVerb("pause", "Pause runs: running tasks continue, no new ones start", (*windrow.RunService).Pause),
+		g.runVerb("pause", "Pause runs: running tasks finish, but no new ones start", (*windrow.RunService).Pause),
 		g.runVerb("resume", "Resume paused runs", (*windrow.RunService).Resume),
 		g.runDelete(),
 		g.runRetry(),
@@ -42,10 +42,7 @@ func (g *Group) RunCommand() *cobra.Command {
 		g.runNote(),
 		g.runFiles(),
 		g.runLogsCommand(),
-		g.runApprove("approve", "Approve a step of a workflow run"),
-		g.runApprove("reject", "Reject a step of a workflow run"),
-		g.runAnswer(),
-		g.runSignal(),
+		g.runApprove(),
 	)
 	return cmd
 }
@@ -128,8 +125,8 @@ func (g *Group) runList() *cobra.Command {
 	f.StringSliceVar(&filter.States, "state", nil, "only these `STATES`; separate several with commas")
 	f.StringVar(&filter.Workflow, "workflow", "", "only runs of this `WORKFLOW`")
 	f.StringVar(&filter.Kind, "kind", "", "only this `KIND`: "+strings.Join(cli.RunKinds, ", "))
-	f.StringVar(&since, "since", "", "created after a `TIME`, or within an age such as 1h")
-	f.StringVar(&until, "until", "", "created before a `TIME`, or an age ago")
+	f.StringVar(&since, "since", "", "created after this `TIME`, or within a duration such as 1h")
+	f.StringVar(&until, "until", "", "created before this `TIME`, or older than a duration such as 7d")
 	f.IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
 	cli.Complete(cmd, "state", cli.RunStates...)
 	cli.Complete(cmd, "kind", cli.RunKinds...)
@@ -188,7 +185,7 @@ func (g *Group) runDelete() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&which.Workflow, "workflow", "", "runs of this `WORKFLOW`")
 	f.StringSliceVar(&which.States, "state", nil, "only runs in these `STATES`")
-	f.StringVar(&until, "until", "", "runs that were created before a `TIME`, or an age ago")
+	f.StringVar(&until, "until", "", "runs created before this `TIME`, or older than a duration such as 7d")
 	g.app.CompleteFlag(cmd, "workflow", cli.WorkflowNames)
 	return cmd
 }

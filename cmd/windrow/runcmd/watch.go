@@ -17,15 +17,15 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-func (g *Group) runWatch() *cobra.Command {
+func (g *Group) runWait() *cobra.Command {
 	var raw bool
 	cmd := &cobra.Command{
-		Use:   "watch ID",
+		Use:   "wait ID",
 		Short: "Follow a run until it ends, then print its result",
 		Long: `Follow a run until it ends, then print its result. On a terminal, the command shows the
 steps as a tree with their states and times. Otherwise, it prints a line when a step
 starts or finishes. Both go to stderr.`,
-		Example:           "  windrow run watch 00000000",
+		Example:           "  windrow run wait 00000000",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.RunIDs),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -40,7 +40,7 @@ starts or finishes. Both go to stderr.`,
 	return cmd
 }
 
-// watchStep is the polling interval of run watch.
+// watchStep is the polling interval of run wait.
 const watchStep = 250 * time.Millisecond
 
 // watchRun shows a run until it has ended. It writes to standard error, because the

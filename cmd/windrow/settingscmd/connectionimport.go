@@ -1,12 +1,10 @@
 package settingscmd
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -47,7 +45,7 @@ for each. The command lists the connections that it skipped, and why.`,
 			return g.importConnections(cmd, list, existing)
 		},
 	}
-	cmd.Flags().StringVar(&existing, "existing", "overwrite", "what to do with existing connections: overwrite, skip or fail (before any change)")
+	cmd.Flags().StringVar(&existing, "existing", "overwrite", "`ACTION` for existing connections: overwrite, skip or fail (before any change)")
 	cli.Complete(cmd, "existing", "overwrite", "skip", "fail")
 	return cmd
 }
@@ -59,7 +57,7 @@ func (g *Group) readAirflow(path string) ([]airflow.Connection, error) {
 	if path != "-" {
 		path = "@" + path
 	}
-	raw, err := cli.FlagValue("FILE", path, g.app.In)
+	raw, err := cli.FlagText("FILE", path, g.app.In)
 	if err != nil {
 		return nil, err
 	}
@@ -92,9 +90,10 @@ func (g *Group) importConnections(cmd *cobra.Command, list []airflow.Connection,
 			results[i].Result = "exists"
 			continue
 		case err == nil:
-			_, err = c.Connections.Put(cmd.Context(), list[i].Name, list[i].Settings, importOptions(existing)...)
+			update := connectionUpdate{given: cli.ObjectOf(list[i].Settings), newAddress: true, createOnly: existing != "overwrite"}
+			_, err = update.save(cmd.Context(), c, list[i].Name)
 		}
-		if existing == "skip" && windrow.HasCode(err, wire.CodeConflict) {
+		if existing == "skip" && errors.Is(err, errExists) {
 			results[i].Result = "exists"
 			continue
 		}
@@ -123,46 +122,4 @@ func (g *Group) showImported(list []imported) error {
 		t.Row(r.Name, r.Type, r.Result, r.Reason)
 	}
 	return t.Write(g.app.Out, g.app.Screen)
-}
-
-func (g *Group) connectionExport() *cobra.Command {
-	return &cobra.Command{
-		Use:   "export [FILE]",
-		Short: "Write all connections to a file, without their secrets",
-		Long: `Write all connections to a JSON file with Airflow's fields. Nobody can read secrets back, so
-the file has no passwords, tokens and headers. Importing it keeps those that are stored.`,
-		Example: "  windrow connection export connections.json",
-		Args:    cli.ArgCount(0, 1),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			all := map[string]any{}
-			for have, err := range c.Connections.List(cmd.Context()) {
-				if err != nil {
-					return err
-				}
-				all[have.Name] = exported(&have)
-			}
-			return g.writeExport(all, "connections", args)
-		}),
-	}
-}
-
-// exported returns a connection in the format of Airflow's export.
-func exported(c *wire.Connection) map[string]any {
-	host := c.Host
-	if host == "" {
-		host = c.BaseURL // Airflow accepts a URL as the host
-	}
-	extra := map[string]json.RawMessage{}
-	for name, value := range c.Extra {
-		if c.Type != wire.ConnectionHTTP && !strings.Contains(string(value), wire.Masked) { // Airflow would send them as headers
-			extra[name] = value
-		}
-	}
-	raw, _ := json.Marshal(extra) // JSON can always be encoded again
-	fields := map[string]any{"conn_type": c.Type, "description": c.Description, "host": host, "schema": c.Schema, "login": c.Login, "password": nil, "port": nil,
-		"extra": string(raw)}
-	if c.Port != 0 {
-		fields["port"] = c.Port
-	}
-	return fields
 }

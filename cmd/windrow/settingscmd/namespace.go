@@ -21,7 +21,7 @@ func (g *Group) NamespaceCommand() *cobra.Command {
 		Short:   "Manage namespaces: set quotas, stop and resume",
 		Example: "  windrow namespace set batch --quota running=8\n  windrow namespace stop batch",
 	})
-	cmd.AddCommand(g.namespaceList(), g.namespaceShow(), g.namespaceSet(), g.namespaceRemove(), g.namespaceStop(), g.namespaceResume())
+	cmd.AddCommand(g.namespaceList(), g.namespaceShow(), g.namespaceSet(), g.namespaceDelete(), g.namespaceStop(), g.namespaceResume())
 	return cmd
 }
 
@@ -107,7 +107,7 @@ func (g *Group) namespaceSet() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set NAME",
 		Short: "Set the quotas and access of a namespace",
-		Long: "Set quotas of a namespace. The others stay unchanged. A quota is NAME=N,\nNAME=none for no limit, or NAME=default. " +
+		Long: "Update a namespace. Quotas that you do not name stay unchanged. A quota is NAME=N,\nNAME=none for no limit, or NAME=default. " +
 			"`windrow namespace show NAME` lists the quotas. A new\nlimit applies only to new work.",
 		Example:           "  windrow namespace set batch --quota tasks=500000 --quota running=8\n  windrow namespace set shop --network public",
 		Args:              cli.ArgCount(1, 1),
@@ -125,7 +125,7 @@ func (g *Group) namespaceSet() *cobra.Command {
 				settings.NodeIdentity = &nodeIdentity
 			}
 			if len(set) == 0 && settings.Description == nil && network == nil && settings.NodeIdentity == nil {
-				return cli.Usagef("nothing to set: give --quota NAME=N, --network HOSTS or --description TEXT")
+				return cli.Usagef("nothing to set: use --quota NAME=N, --network HOSTS or --description TEXT")
 			}
 			n, err := c.Namespaces.Update(cmd.Context(), args[0], settings)
 			if err != nil {
@@ -165,12 +165,12 @@ func quotasGiven(list []string) (map[string]*int64, error) {
 	return set, nil
 }
 
-func (g *Group) namespaceRemove() *cobra.Command {
+func (g *Group) namespaceDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:               "remove NAME",
+		Use:               "delete NAME",
 		Short:             "Delete the settings of a namespace",
-		Long:              "Delete the settings of a namespace. The default quotas apply again, and the namespace\nis not stopped. Its tasks and modules stay.",
-		Example:           "  windrow namespace remove batch",
+		Long:              "Delete the settings of a namespace. This restores the default quotas, and resumes\nthe namespace if it was stopped. Its tasks and modules are kept.",
+		Example:           "  windrow namespace delete batch",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.NamespaceNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -188,7 +188,7 @@ func (g *Group) namespaceStop() *cobra.Command {
 		Use:   "stop NAME",
 		Short: "Stop a namespace, including its running tasks",
 		Long: "Stop the running tasks of a namespace, and start no new ones until you resume it. New\nwork is rejected. Waiting tasks are kept. " +
-			"Stopped tasks wait again, unless they run at\nmost once. With --revoke, revoke all tasks and cancel all runs.",
+			"Interrupted tasks return to their queues,\nunless they run at most once. With --revoke, revoke all tasks and cancel all runs.",
 		Example:           "  windrow namespace stop batch\n  windrow namespace stop batch --revoke",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.NamespaceNames),

@@ -16,9 +16,9 @@ func (g *Group) poolCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "pool",
 		Short:   "Limit how many tasks run at the same time in the whole cluster",
-		Example: "  windrow queue pool set database --slots 8\n  windrow task run report --pool database",
+		Example: "  windrow queue pool set database --slots 8\n  windrow task run report --option pool=database",
 	})
-	cmd.AddCommand(g.poolList(), g.poolShow(), g.poolSet(), g.poolRemove())
+	cmd.AddCommand(g.poolList(), g.poolSet(), g.poolDelete())
 	return cmd
 }
 
@@ -33,30 +33,6 @@ func (g *Group) poolList() *cobra.Command {
 			return cli.ShowList(g.app, c.Pools.List(cmd.Context()), 0, t, func(p wire.Pool) []string {
 				return []string{p.Name, fmt.Sprint(p.Slots), fmt.Sprint(p.Used), terminal.Count(p.Waiting)}
 			})
-		}),
-	}
-}
-
-func poolFields(f *terminal.Fields, p *wire.Pool) {
-	f.Add("Name", p.Name)
-	f.Add("Slots", fmt.Sprint(p.Slots))
-	f.Add("Used", fmt.Sprint(p.Used))
-	f.Add("Waiting", terminal.Count(p.Waiting))
-}
-
-func (g *Group) poolShow() *cobra.Command {
-	return &cobra.Command{
-		Use:               "show POOL",
-		Short:             "Show a pool",
-		Example:           "  windrow queue pool show database",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.PoolNames),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			p, err := c.Pools.Get(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			return g.app.Show(p, func(f *terminal.Fields) { poolFields(f, p) })
 		}),
 	}
 }
@@ -80,15 +56,15 @@ func (g *Group) poolSet() *cobra.Command {
 			return g.app.Say(p, "pool %s has %s slots, %d in use", p.Name, strconv.FormatUint(uint64(p.Slots), 10), p.Used)
 		}),
 	}
-	cmd.Flags().Uint32Var(&slots, "slots", 0, "number `N` of slots that its tasks share")
+	cmd.Flags().Uint32Var(&slots, "slots", 0, "give the pool `N` slots")
 	return cmd
 }
 
-func (g *Group) poolRemove() *cobra.Command {
+func (g *Group) poolDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:               "remove POOL",
+		Use:               "delete POOL",
 		Short:             "Delete a pool",
-		Example:           "  windrow queue pool remove database",
+		Example:           "  windrow queue pool delete database",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.PoolNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {

@@ -23,12 +23,10 @@ func (g *Group) QueueCommand() *cobra.Command {
 	})
 	cmd.AddCommand(
 		g.queueList(),
-		g.queueShow(),
 		g.queueSet(),
 		g.queuePause(),
 		g.queueVerb("resume", "Resume a paused queue", "resumed", nil, (*windrow.QueueService).Resume),
 		g.queuePurge(),
-		g.queueDead(),
 		g.poolCommand(),
 		g.routeCommand(),
 	)
@@ -38,14 +36,15 @@ func (g *Group) QueueCommand() *cobra.Command {
 func (g *Group) queueList() *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Short:   "List queues with their numbers of tasks",
+		Short:   "List queues with their task counts",
 		Example: "  windrow queue list",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			t := terminal.NewTable("NAME", "STATE", ">PENDING", ">RUNNING", ">DEAD", "?>SCHEDULED", "?>OLDEST", "?RATE")
+			t := terminal.NewTable("NAME", "STATE", ">PENDING", ">RUNNING", ">DEAD", "?>SCHEDULED", "?>OLDEST", "?RATE", "?RESULT TTL", "?DEAD LETTER TTL")
 			return cli.ShowList(g.app, c.Queues.List(cmd.Context()), 0, t, func(q wire.Queue) []string {
 				return []string{q.Name, cli.QueueState(&q), terminal.Count(q.Pending), terminal.Count(q.Running),
-					terminal.Count(q.Dead), terminal.Count(q.Scheduled), cli.OldestText(&q), cli.RateText(&q)}
+					terminal.Count(q.Dead), terminal.Count(q.Scheduled), cli.OldestText(&q), cli.RateText(&q),
+					ttlText(q.ResultTTL), ttlText(q.DeadLetterTTL)}
 			})
 		}),
 	}
@@ -59,30 +58,9 @@ func queueFields(f *terminal.Fields, q *wire.Queue) {
 	f.Add("Scheduled", terminal.Count(q.Scheduled))
 	f.Add("Running", terminal.Count(q.Running))
 	f.Add("Dead", terminal.Count(q.Dead))
-	if q.DeadLetterTTL > 0 {
-		f.Add("Keep dead letters", q.DeadLetterTTL.String())
-	}
-	if q.ResultTTL > 0 {
-		f.Add("Keep finished tasks", q.ResultTTL.String())
-	}
+	f.Add("Dead letter TTL", ttlText(q.DeadLetterTTL))
+	f.Add("Result TTL", ttlText(q.ResultTTL))
 	f.Add("Rate limit", cli.RateText(q))
-}
-
-func (g *Group) queueShow() *cobra.Command {
-	return &cobra.Command{
-		Use:               "show QUEUE",
-		Short:             "Show a queue",
-		Example:           "  windrow queue show default",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			q, err := c.Queues.Get(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			return g.app.Show(q, func(f *terminal.Fields) { queueFields(f, q) })
-		}),
-	}
 }
 
 func (g *Group) queueSet() *cobra.Command {
@@ -157,7 +135,7 @@ func (g *Group) queueVerb(verb, about, done string, create *bool, do func(*windr
 
 func (g *Group) queuePause() *cobra.Command {
 	create := false
-	cmd := g.queueVerb("pause", "Pause a queue: running tasks continue, no new ones start", "paused", &create, (*windrow.QueueService).Pause)
+	cmd := g.queueVerb("pause", "Pause a queue: running tasks finish, but no new ones start", "paused", &create, (*windrow.QueueService).Pause)
 	cmd.Flags().BoolVar(&create, "create", false, "create the queue if it does not exist")
 	return cmd
 }
@@ -166,7 +144,7 @@ func (g *Group) queuePurge() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:               "purge QUEUE",
-		Short:             "Revoke all pending tasks of a queue, delayed ones too; running tasks continue",
+		Short:             "Revoke all pending and delayed tasks in a queue",
 		Example:           "  windrow queue purge mail",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
@@ -186,7 +164,7 @@ func (g *Group) queuePurge() *cobra.Command {
 			return g.app.Say(q, "revoked %s; %d running tasks continue", tasks, q.Running)
 		}),
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask on a terminal")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -206,24 +184,10 @@ func (g *Group) confirm(ctx context.Context, question string) bool {
 	}
 }
 
-func (g *Group) queueDead() *cobra.Command {
-	var limit int
-	cmd := &cobra.Command{
-		Use:   "dead QUEUE",
-		Short: "List the dead letters of a queue",
-		Long: "List the dead letters of a queue: tasks that were given up because too many workers were\nlost while they ran. " +
-			"`windrow task retry` runs them again.",
-		Example:           "  windrow queue dead default",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.QueueNames),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			t := terminal.NewTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
-			return cli.ShowList(g.app, c.Queues.DeadLetters(cmd.Context(), args[0]), limit, t, func(t wire.Task) []string {
-				return []string{t.Task, fmt.Sprint(t.Delivery), g.app.Ago(t.CreatedAt.Time), g.app.Ago(t.FinishedAt.Time), g.app.ID(t.ID), g.app.ID(t.RetriedAs),
-					cli.ErrorLine(t.Error)}
-			})
-		}),
+// ttlText formats a queue's retention time, which is empty if the default applies.
+func ttlText(ttl wire.Duration) string {
+	if ttl == 0 {
+		return ""
 	}
-	cmd.Flags().IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
-	return cmd
+	return ttl.String()
 }

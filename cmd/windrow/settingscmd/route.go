@@ -1,6 +1,7 @@
 package settingscmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -25,7 +26,7 @@ func (g *Group) routeCommand() *cobra.Command {
 			"In a pattern, * matches any text, ? one character, and [a-z] one character of a range.",
 		Example: "  windrow queue route set 'etl.*' --queue heavy\n  windrow queue route list",
 	})
-	cmd.AddCommand(g.routeList(), g.routeSet(), g.routeRemove())
+	cmd.AddCommand(g.routeList(), g.routeSet(), g.routeDelete())
 	return cmd
 }
 
@@ -77,37 +78,33 @@ func otherOptions(r *wire.Route) []string {
 	return out
 }
 
-// routeFlags contains the flags of `route set`.
-type routeFlags struct {
-	call  callargs.Flags
-	first bool
-}
-
-func (f *routeFlags) add(cmd *cobra.Command) {
-	f.call.AddOptions(cmd, wire.ScopeTask)
-	cmd.Flags().BoolVar(&f.first, "first", false, "place the route before all others")
-}
-
-func (f *routeFlags) route(match string) (wire.Route, error) {
-	options, err := f.call.Call("", nil)
-	return wire.Route{Match: match, Call: options}, err
-}
-
 func (g *Group) routeSet() *cobra.Command {
-	var f routeFlags
+	var flags callargs.Flags
+	var unset []string
+	var first bool
 	cmd := &cobra.Command{
 		Use:   "set PATTERN",
-		Short: "Create a route after the others, or update the one with this pattern",
-		Example: "  windrow queue route set 'etl.*' --queue heavy --priority 3\n  windrow queue route set etl.ping --queue fast --first\n" +
-			"  windrow queue route set '*' --result-ttl 1h",
+		Short: "Create or update a route",
+		Long:  "Create a route at the end of the list, or update the route with this pattern. An update\nchanges only the options that you name.",
+		Example: `  windrow queue route set 'etl.*' --queue heavy --priority 3
+  windrow queue route set etl.ping --queue fast --first
+  windrow queue route set '*' --option result_ttl=1h`,
 		Args: cli.ArgCount(1, 1),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			route, err := f.route(args[0])
+			update, err := flags.Update(g.app.In)
 			if err != nil {
 				return err
 			}
 			routes, err := updateRoutes(cmd.Context(), c, func(routes []wire.Route) ([]wire.Route, error) {
-				return withRoute(routes, &route, f.first), nil
+				fields := cli.ObjectOf(wire.Route{Match: args[0]})
+				if i := slices.IndexFunc(routes, func(r wire.Route) bool { return r.Match == args[0] }); i >= 0 {
+					fields = cli.ObjectOf(routes[i])
+				}
+				var route wire.Route
+				if err := cmp.Or(update.Apply(fields), fields.Unset(unset), fields.Decode(&route)); err != nil {
+					return nil, err
+				}
+				return withRoute(routes, &route, first), nil
 			})
 			if err != nil {
 				return err
@@ -115,18 +112,18 @@ func (g *Group) routeSet() *cobra.Command {
 			return g.showRoutes(routes)
 		}),
 	}
-	f.add(cmd)
-	f.call.TakeArgv(cmd)
-	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
-	g.app.CompleteFlag(cmd, "pool", cli.PoolNames)
+	flags.AddOptions(g.app, cmd, wire.ScopeTask)
+	flags.TakeArgv(cmd)
+	cmd.Flags().BoolVar(&first, "first", false, "move the route to the top of the list")
+	cli.UnsetVar(cmd, &unset, "timeout")
 	return cmd
 }
 
-func (g *Group) routeRemove() *cobra.Command {
+func (g *Group) routeDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:     "remove PATTERN",
+		Use:     "delete PATTERN",
 		Short:   "Delete a route",
-		Example: "  windrow queue route remove 'etl.*'",
+		Example: "  windrow queue route delete 'etl.*'",
 		Args:    cli.ArgCount(1, 1),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			found := false // in any try: the client may have repeated a request that had already removed the route

@@ -2,9 +2,10 @@
 package settingscmd
 
 import (
-	"bytes"
 	"context"
+	"errors"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,11 +33,11 @@ type settingService[T any] interface {
 // secrets and connections.
 type settingCommands[T any] struct {
 	kind, example string // name of the kind, and an example of a name
-	short         string // short help of the command get
+	short         string // short help of the command show
 	service       func(*windrow.Client) settingService[T]
 	heads         []string
 	row           func(*Group, T) []string
-	show          func(*Group, *T) error
+	show          func(*Group, *T) error // nil if the list shows everything
 }
 
 func (k *settingCommands[T]) names(ctx context.Context, c *windrow.Client) iter.Seq2[string, error] {
@@ -44,7 +45,7 @@ func (k *settingCommands[T]) names(ctx context.Context, c *windrow.Client) iter.
 }
 
 func (k *settingCommands[T]) commands(g *Group) []*cobra.Command {
-	return []*cobra.Command{{
+	list := &cobra.Command{
 		Use:     "list",
 		Short:   "List " + k.kind + "s",
 		Example: "  windrow " + k.kind + " list",
@@ -52,10 +53,11 @@ func (k *settingCommands[T]) commands(g *Group) []*cobra.Command {
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
 			return cli.ShowList(g.app, k.service(c).List(cmd.Context()), 0, terminal.NewTable(k.heads...), func(t T) []string { return k.row(g, t) })
 		}),
-	}, {
-		Use:               "get NAME",
+	}
+	show := &cobra.Command{
+		Use:               "show NAME",
 		Short:             k.short,
-		Example:           "  windrow " + k.kind + " get " + k.example,
+		Example:           "  windrow " + k.kind + " show " + k.example,
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(k.names),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -65,7 +67,8 @@ func (k *settingCommands[T]) commands(g *Group) []*cobra.Command {
 			}
 			return k.show(g, t)
 		}),
-	}, {
+	}
+	remove := &cobra.Command{
 		Use:               "delete NAME",
 		Short:             "Delete a " + k.kind,
 		Example:           "  windrow " + k.kind + " delete " + k.example,
@@ -77,19 +80,43 @@ func (k *settingCommands[T]) commands(g *Group) []*cobra.Command {
 			}
 			return g.app.Removed(args[0], k.kind+" "+args[0])
 		}),
-	}}
+	}
+	g.app.SuggestNames(k.names, show, remove)
+	if k.show == nil {
+		return []*cobra.Command{list, remove}
+	}
+	return []*cobra.Command{list, show, remove}
 }
 
-// secretFrom reads a secret from a file, or from standard input if the name is
-// "-". It removes the final line break. Secrets must not be on the command
-// line, where other users can see them.
-func (g *Group) secretFrom(flag, file string) (string, error) {
-	raw, err := cli.ReadFile(file, g.app.In)
+// readCredential reads a password, token or key from a file, or from standard input if the name is "-". Credentials
+// must not be on the command line, where other users can see them. If the file has a single line, its
+// line terminator is not part of the value. Anything longer, such as a PEM key, is returned unchanged.
+func (g *Group) readCredential(flag, file string) (string, error) {
+	text, err := cli.ReadText(file, g.app.In)
 	if err != nil {
-		return "", cli.Usagef("--%s: %v", flag, err)
+		return "", cli.Usagef("--%s: %w", flag, err)
 	}
-	raw = bytes.TrimSuffix(raw, []byte{'\n'})
-	return string(bytes.TrimSuffix(raw, []byte{'\r'})), nil
+	value := string(text)
+	if isOneLine(value) {
+		value = strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r")
+	}
+	if value == "" {
+		return "", cli.Usagef("--%s: the file is empty. To remove a credential, use --unset", flag)
+	}
+	return value, checkNotMasked("--"+flag, value)
+}
+
+// isOneLine reports whether a text is a single line that ends with a newline.
+func isOneLine(text string) bool {
+	return strings.HasSuffix(text, "\n") && strings.Count(text, "\n") == 1
+}
+
+// checkNotMasked rejects the placeholder for hidden values, which the server would read as "keep the stored value".
+func checkNotMasked(what string, values ...string) error {
+	if slices.Contains(values, wire.Masked) {
+		return cli.Usagef("%s: %s is the placeholder for a hidden value: pass the real value", what, wire.Masked)
+	}
+	return nil
 }
 
 // SecretCommand returns the command "secret".
@@ -97,63 +124,65 @@ func (g *Group) SecretCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "secret",
 		Short:   "Store secrets for connections and tasks",
-		Example: "  windrow secret put github --file token\n  windrow connection put github https://api.github.com --header 'Authorization=Bearer ${secrets.github}'",
+		Example: "  windrow secret set github --file token\n  windrow connection set github https://api.github.com --header 'Authorization=Bearer ${secrets.github}'",
 	})
 	k := &settingCommands[wire.Secret]{
-		kind: "secret", example: "github", short: "Show a secret without its value",
+		kind: "secret", example: "github",
 		service: func(c *windrow.Client) settingService[wire.Secret] { return c.Secrets },
 		heads:   []string{"NAME", "?>VERSION", "UPDATED", "MODULES", "DESCRIPTION"},
 		row: func(g *Group, s wire.Secret) []string {
 			return g.settingRow(s.Name, s.Version, s.UpdatedAt, strings.Join(s.Modules, ","), s.Description)
 		},
-		show: func(g *Group, s *wire.Secret) error {
-			return g.app.Show(s, func(f *terminal.Fields) {
-				f.Add("Name", s.Name)
-				f.Add("Description", s.Description)
-				f.Add("Modules", strings.Join(s.Modules, ", "))
-				f.Add("Updated", g.app.Ago(s.UpdatedAt.Time))
-			})
-		},
 	}
-	cmd.AddCommand(g.secretPut(k.names))
+	cmd.AddCommand(g.secretSet(k.names))
 	cmd.AddCommand(k.commands(g)...)
 	return cmd
 }
 
-func (g *Group) secretPut(known cli.Names) *cobra.Command {
+func (g *Group) secretSet(known cli.Names) *cobra.Command {
 	var file, about string
 	var modules []string
+	var trim bool
 	cmd := &cobra.Command{
-		Use:               "put NAME",
-		Short:             "Create or update a secret from a file or standard input",
-		Example:           "  windrow secret put github --file token\n  pass show signing | windrow secret put signing --module shop",
+		Use:   "set NAME",
+		Short: "Create or update a secret from a file or standard input",
+		Long: `Create or update a secret. The value is stored exactly as it is, including a trailing
+newline, unless you add --trim. It must be UTF-8 text, so encode a binary key with base64.
+An update keeps the description and the list of modules unless you change them.`,
+		Example:           "  windrow secret set signing --file key.pem --module shop\n  pass show github | windrow secret set github --trim",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(known),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			value, err := g.secretFrom("file", file)
+			text, err := cli.ReadText(file, g.app.In)
 			if err != nil {
 				return err
 			}
-			if old, err := c.Secrets.Get(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
-				about = old.Description
+			value := string(text)
+			if trim {
+				value = strings.TrimRight(value, "\r\n")
 			}
-			s, err := c.Secrets.Put(cmd.Context(), args[0], wire.SecretSettings{Value: value, Description: about, Modules: modules})
+			s, err := cli.Update(cmd.Context(), args[0], c.Secrets.Get, func(old *wire.Secret) (*wire.Secret, error) {
+				if !cmd.Flags().Changed("description") {
+					about = old.Description
+				}
+				settings := wire.SecretSettings{Value: value, Description: about, Modules: modules}
+				return c.Secrets.Put(cmd.Context(), args[0], settings, windrow.IfVersion(old.Version))
+			})
 			if err != nil {
 				return err
 			}
-			return g.app.Say(s, "secret %s is saved", s.Name)
+			if isOneLine(value) {
+				g.app.Note("the secret ends with a newline. If that is not part of it, repeat the command with --trim")
+			}
+			return g.app.Say(s, "saved secret %s", s.Name)
 		}),
 	}
-	cmd.Flags().StringVar(&file, "file", "-", "`FILE` with the secret, - for standard input; a final line break is removed")
-	cmd.Flags().StringSliceVar(&modules, "module", nil, "`MODULES` whose code may read the secret, * for all, '' for none (default unchanged)")
+	cmd.Flags().StringVar(&file, "file", "-", "read the secret from this `FILE`, - for standard input")
+	cmd.Flags().StringSliceVar(&modules, "module", nil, "`MODULES` whose code can read the secret, * for all, '' for none")
+	cmd.Flags().BoolVar(&trim, "trim", false, "remove trailing newlines")
 	cmd.Flags().StringVar(&about, "description", "", "description `TEXT`")
 	return cmd
 }
 
-// importOptions makes the server enforce the flag --existing, also for a setting that is created during the import.
-func importOptions(existing string) []windrow.WriteOption {
-	if existing == "overwrite" {
-		return nil
-	}
-	return []windrow.WriteOption{windrow.IfVersion(0)}
-}
+// errExists stops the import of a setting that exists, unless --existing is overwrite.
+var errExists = errors.New("it already exists")

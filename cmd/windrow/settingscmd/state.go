@@ -1,7 +1,7 @@
 package settingscmd
 
 import (
-	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -20,20 +20,20 @@ func (g *Group) StateCommand() *cobra.Command {
 	var task string
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "state",
-		Short: "Read and change values that tasks keep, such as cursors and counters",
-		Long: `Read and change values that tasks keep, such as cursors and counters. With --task, the
-keys belong to one task. Without it, all tasks of the namespace share them.`,
-		Example: "  windrow state get cursor --task orders.sync\n  windrow state put cursor 0 --task orders.sync",
+		Short: "Manage the state that tasks store, such as cursors and counters",
+		Long: `Manage the state that tasks store, such as cursors and counters. With --task, the keys
+belong to one task. Without it, all tasks of the namespace share them.`,
+		Example: "  windrow state show cursor --task orders.sync\n  windrow state set cursor 0 --task orders.sync",
 	})
 	cmd.PersistentFlags().StringVar(&task, "task", "", "name of the `TASK` that the keys belong to")
-	cmd.AddCommand(g.stateList(&task), g.stateGet(&task), g.statePut(&task), g.stateAdd(&task), g.stateDelete(&task))
+	cmd.AddCommand(g.stateList(&task), g.stateShow(&task), g.stateSet(&task), g.stateAdd(&task), g.stateDelete(&task))
 	return cmd
 }
 
 func (g *Group) stateList(task *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list [PREFIX]",
-		Short:   "List state keys, without --task those of all tasks",
+		Short:   "List state keys, for all tasks or for one --task",
 		Example: "  windrow state list\n  windrow state list customer/ --task orders.sync",
 		Args:    cli.ArgCount(0, 1),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -56,11 +56,11 @@ func (g *Group) stateList(task *string) *cobra.Command {
 	}
 }
 
-func (g *Group) stateGet(task *string) *cobra.Command {
+func (g *Group) stateShow(task *string) *cobra.Command {
 	return &cobra.Command{
-		Use:     "get KEY",
+		Use:     "show KEY",
 		Short:   "Print the value of a state key",
-		Example: "  windrow state get cursor --task orders.sync",
+		Example: "  windrow state show cursor --task orders.sync",
 		Args:    cli.ArgCount(1, 1),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			e, err := c.State.Get(cmd.Context(), *task, args[0])
@@ -72,22 +72,30 @@ func (g *Group) stateGet(task *string) *cobra.Command {
 	}
 }
 
-func (g *Group) statePut(task *string) *cobra.Command {
+func (g *Group) stateSet(task *string) *cobra.Command {
 	var text bool
 	var ttl time.Duration
 	cmd := &cobra.Command{
-		Use:   "put KEY VALUE",
+		Use:   "set KEY VALUE",
 		Short: "Set a state key",
 		Long: `Set a state key. VALUE is JSON; anything else is stored as a string. @FILE reads the
 value from a file, - from standard input.`,
-		Example: "  windrow state put cursor 2026-01-31 --task orders.sync\n  windrow state put maintenance true --ttl 2h",
+		Example: "  windrow state set cursor 2026-01-31 --task orders.sync\n  windrow state set maintenance true --ttl 2h",
 		Args:    cli.ArgCount(2, 2),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			value, err := g.jsonOrText("VALUE", args[1], text)
+			value, err := g.readValue(args[1], text)
 			if err != nil {
 				return err
 			}
-			e, err := c.State.Put(cmd.Context(), *task, args[0], wire.StateSettings{Value: value, TTL: wire.Duration(ttl)})
+			ctx := cmd.Context()
+			read := func(ctx context.Context, key string) (*wire.StateEntry, error) { return c.State.Get(ctx, *task, key) }
+			e, err := cli.Update(ctx, args[0], read, func(old *wire.StateEntry) (*wire.StateEntry, error) {
+				settings := wire.StateSettings{Value: value, TTL: wire.Duration(ttl), IfVersion: &old.Version}
+				if !cmd.Flags().Changed("ttl") && !old.ExpiresAt.IsZero() {
+					settings.TTL = wire.Duration(max(time.Until(old.ExpiresAt.Time), time.Second))
+				}
+				return c.State.Put(ctx, *task, args[0], settings)
+			})
 			if err != nil {
 				return err
 			}
@@ -95,20 +103,20 @@ value from a file, - from standard input.`,
 		}),
 	}
 	cmd.Flags().BoolVar(&text, "text", false, "store VALUE as a string even if it is valid JSON")
-	cmd.Flags().DurationVar(&ttl, "ttl", 0, "delete the key after this `TIME`; the default is never")
+	cmd.Flags().DurationVar(&ttl, "ttl", 0, "expire the key after this `DURATION`, 0 for never (default: unchanged, or never)")
 	return cmd
 }
 
 func (g *Group) stateAdd(task *string) *cobra.Command {
 	return &cobra.Command{
 		Use:     "add KEY NUMBER",
-		Short:   "Add a whole number to a state key",
+		Short:   "Add an integer to a state key",
 		Example: "  windrow state add rows 100 --task orders.sync",
 		Args:    cli.ArgCount(2, 2),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
 			n, err := strconv.ParseInt(args[1], 10, 64)
 			if err != nil || n == 0 {
-				return cli.Usagef("NUMBER must be a whole number other than 0, not %q", args[1])
+				return cli.Usagef("NUMBER must be a nonzero integer, not %q", args[1])
 			}
 			if err := c.State.Change(cmd.Context(), *task, wire.StateChange{Key: args[0], Add: n}); err != nil {
 				return err
@@ -150,14 +158,18 @@ func (g *Group) printValue(v any, value json.RawMessage) error {
 	return err
 }
 
-// jsonOrText reads a value that is JSON or text, also from a file or standard input.
-func (g *Group) jsonOrText(name, arg string, text bool) (json.RawMessage, error) {
-	raw, err := cli.FlagValue(name, arg, g.app.In)
+// readValue reads the argument VALUE, which can name a file or standard input. With asText, it is always a string.
+func (g *Group) readValue(arg string, asText bool) (json.RawMessage, error) {
+	text, err := cli.FlagText("VALUE", arg, g.app.In)
 	if err != nil {
 		return nil, err
 	}
-	if value := json.RawMessage(bytes.TrimSpace(raw)); !text && json.Valid(value) {
-		return value, nil
+	if asText {
+		return windrow.JSON(string(text)), nil
 	}
-	return json.Marshal(string(raw))
+	value, err := cli.ParseValue("VALUE", string(text))
+	if err != nil {
+		return nil, cli.WithHint(err, "To store it as a string, add --text.")
+	}
+	return value, nil
 }

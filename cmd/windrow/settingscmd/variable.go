@@ -1,11 +1,11 @@
 package settingscmd
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -40,7 +40,7 @@ func (g *Group) VariableCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "variable",
 		Short:   "Store values that workflows can read",
-		Example: "  windrow variable put limits '{\"rows\": 1000}'\n  windrow variable get limits",
+		Example: "  windrow variable set limits '{\"rows\": 1000}'\n  windrow variable show limits",
 	})
 	k := &settingCommands[wire.Variable]{
 		kind: "variable", example: "limits", short: "Print the value of a variable",
@@ -53,37 +53,37 @@ func (g *Group) VariableCommand() *cobra.Command {
 			return g.printValue(v, v.Value)
 		},
 	}
-	cmd.AddCommand(g.variablePut(k.names))
+	cmd.AddCommand(g.variableSet(k.names))
 	cmd.AddCommand(k.commands(g)...)
-	cmd.AddCommand(g.variableExport(), g.variableImport())
+	cmd.AddCommand(g.variableImport())
 	return cmd
 }
 
-func (g *Group) variablePut(known cli.Names) *cobra.Command {
+func (g *Group) variableSet(known cli.Names) *cobra.Command {
 	var text bool
 	var about string
 	cmd := &cobra.Command{
-		Use:   "put KEY VALUE",
+		Use:   "set KEY VALUE",
 		Short: "Create or update a variable",
 		Long: `Create or update a variable. VALUE is JSON; anything else is stored as a string. @FILE
 reads the value from a file, - from standard input.`,
-		Example:           "  windrow variable put limits '{\"rows\": 1000}'\n  windrow variable put region eu\n  windrow variable put build 0042 --text",
+		Example:           "  windrow variable set limits '{\"rows\": 1000}'\n  windrow variable set region eu\n  windrow variable set build 0042 --text",
 		Args:              cli.ArgCount(2, 2),
 		ValidArgsFunction: g.app.CompleteFirst(known),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			value, err := g.jsonOrText("VALUE", args[1], text)
+			value, err := g.readValue(args[1], text)
 			if err != nil {
 				return err
 			}
-			if old, err := c.Variables.Get(cmd.Context(), args[0]); err == nil && !cmd.Flags().Changed("description") {
-				about = old.Description
-			}
-			v, err := c.Variables.Put(cmd.Context(), args[0], wire.VariableSettings{Value: value, Description: about})
+			v, err := cli.Update(cmd.Context(), args[0], c.Variables.Get, func(old *wire.Variable) (*wire.Variable, error) {
+				if !cmd.Flags().Changed("description") {
+					about = old.Description
+				}
+				settings := wire.VariableSettings{Value: value, Description: about}
+				return c.Variables.Put(cmd.Context(), args[0], settings, windrow.IfVersion(old.Version))
+			})
 			if err != nil {
 				return err
-			}
-			if word := cli.PythonWords[args[1]]; word != "" && !text {
-				g.app.Note(args[1] + " is stored as a string, which Python counts as true: for the JSON value, write " + word)
 			}
 			return g.app.Say(v, "variable %s is %s", v.Key, terminal.Short(string(v.Value), 60))
 		}),
@@ -98,55 +98,6 @@ reads the value from a file, - from standard input.`,
 type described struct {
 	Value       json.RawMessage `json:"value"`
 	Description string          `json:"description"`
-}
-
-func (g *Group) variableExport() *cobra.Command {
-	return &cobra.Command{
-		Use:     "export [FILE]",
-		Short:   "Write all variables to a file, in Airflow's format",
-		Example: "  windrow variable export variables.json",
-		Args:    cli.ArgCount(0, 1),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			all := map[string]any{}
-			for v, err := range c.Variables.List(cmd.Context()) {
-				if err != nil {
-					return err
-				}
-				all[v.Key] = v.Value
-				if v.Description != "" || isDescribed(v.Value) {
-					all[v.Key] = described{v.Value, v.Description}
-				}
-			}
-			return g.writeExport(all, "variables", args)
-		}),
-	}
-}
-
-// writeExport writes an export to the file in args, or to the output.
-func (g *Group) writeExport(all map[string]any, what string, args []string) error {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	if err := e.Encode(all); err != nil {
-		return err
-	}
-	if len(args) == 0 || args[0] == "-" {
-		_, err := g.app.Out.Write(b.Bytes())
-		return err
-	}
-	if err := os.WriteFile(args[0], b.Bytes(), 0o600); err != nil {
-		return err
-	}
-	fmt.Fprintf(g.app.Err, "wrote %d %s to %s\n", len(all), what, args[0])
-	return nil
-}
-
-// isDescribed reports whether a value would be read as a variable with a
-// description.
-func isDescribed(raw json.RawMessage) bool {
-	_, ok := asDescribed(raw)
-	return ok
 }
 
 func asDescribed(raw json.RawMessage) (described, bool) {
@@ -167,33 +118,32 @@ func (g *Group) variableImport() *cobra.Command {
 	var existing string
 	cmd := &cobra.Command{
 		Use:   "import FILE",
-		Short: "Create and update variables from a file in Airflow's format",
-		Long: `Create and update variables from a JSON file with one member per variable, as
-"windrow variable export" and "airflow variables export" write it. A value can be
-{"value": …, "description": …}.`,
+		Short: "Import variables from Airflow or another namespace",
+		Long: `Create and update variables from the output of "airflow variables export", or of
+"windrow variable list -o json". FILE can be - for standard input.`,
 		Example: "  airflow variables export variables.json\n  windrow variable import variables.json --existing skip",
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains([]string{"overwrite", "skip", "fail"}, existing) {
 				return cli.Usagef("--existing %q: must be overwrite, skip or fail", existing)
 			}
-			raw, err := cli.ReadFile(args[0], g.app.In)
+			text, err := cli.ReadText(args[0], g.app.In)
 			if err != nil {
 				return err
 			}
-			var all map[string]json.RawMessage
-			if err := json.Unmarshal(raw, &all); err != nil {
+			all, err := parseVariables(text)
+			if err != nil {
 				return cli.Usagef("%s is not a JSON object with one member per variable: %v", args[0], err)
 			}
 			return g.importVariables(cmd, all, existing)
 		},
 	}
-	cmd.Flags().StringVar(&existing, "existing", "overwrite", "what to do with existing variables: overwrite, skip or fail (before any change)")
+	cmd.Flags().StringVar(&existing, "existing", "overwrite", "`ACTION` for existing variables: overwrite, skip or fail (before any change)")
 	cli.Complete(cmd, "existing", "overwrite", "skip", "fail")
 	return cmd
 }
 
-func (g *Group) importVariables(cmd *cobra.Command, all map[string]json.RawMessage, existing string) error {
+func (g *Group) importVariables(cmd *cobra.Command, all map[string]described, existing string) error {
 	c, err := g.app.Connect()
 	if err != nil {
 		return err
@@ -210,16 +160,42 @@ func (g *Group) importVariables(cmd *cobra.Command, all map[string]json.RawMessa
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		set := wire.VariableSettings{Value: all[key]}
-		if d, ok := asDescribed(all[key]); ok {
-			set.Value, set.Description = d.Value, d.Description
-		}
-		_, err := c.Variables.Put(cmd.Context(), key, set, importOptions(existing)...)
-		if existing == "skip" && windrow.HasCode(err, wire.CodeConflict) {
+		_, err := cli.Update(cmd.Context(), key, c.Variables.Get, func(old *wire.Variable) (*wire.Variable, error) {
+			if old.Version != 0 && existing != "overwrite" {
+				return nil, errExists
+			}
+			settings := wire.VariableSettings{Value: all[key].Value, Description: cmp.Or(all[key].Description, old.Description)}
+			return c.Variables.Put(cmd.Context(), key, settings, windrow.IfVersion(old.Version))
+		})
+		if existing == "skip" && errors.Is(err, errExists) {
 			delete(all, key)
 		} else if err != nil {
 			return fmt.Errorf("set variable %s: %w", key, err)
 		}
 	}
 	return g.app.Say(map[string]int{"variables": len(all)}, "imported %d variables", len(all))
+}
+
+// parseVariables reads Airflow's export, or the output of variable list -o json.
+func parseVariables(text []byte) (map[string]described, error) {
+	all := map[string]described{}
+	var listed []wire.Variable
+	if json.Unmarshal(text, &listed) == nil {
+		for _, v := range listed {
+			all[v.Key] = described{v.Value, v.Description}
+		}
+		return all, nil
+	}
+	var exported map[string]json.RawMessage
+	if err := json.Unmarshal(text, &exported); err != nil {
+		return nil, err
+	}
+	for key, value := range exported {
+		d, ok := asDescribed(value)
+		if !ok {
+			d = described{Value: value}
+		}
+		all[key] = d
+	}
+	return all, nil
 }

@@ -1,4 +1,4 @@
-// Package statuscmd implements status, top and events, which show what the cluster is doing.
+// Package statuscmd implements status and events, which show what the cluster is doing.
 package statuscmd
 
 import (
@@ -27,7 +27,7 @@ func (g *Group) StatusCommand() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show problems, open failures by cause, waiting tasks and the next runs",
+		Short: "Show cluster health, failures, waiting tasks and upcoming runs",
 		Long: `Show whether the cluster is healthy, which tasks failed or wait and why, which approvals
 are open, and which schedules run next. Failures of any age are listed until somebody
 retries or dismisses them.
@@ -94,7 +94,7 @@ func (g *Group) showOverview(o *wire.Overview) error {
 	for _, part := range []struct{ title, text string }{
 		{"Open failures", g.tableText(failures, failureNotes(o)...)},
 		{"Waiting", waits.String()},
-		{approvals, g.tableText(g.approvalTable(o.Approvals), "To answer one: windrow run approve ID STEP, or windrow run reject ID STEP")},
+		{approvals, g.tableText(g.approvalTable(o.Approvals), "To answer one: windrow run approve ID STEP [--reject]")},
 		{"Next", g.tableText(g.nextTable(o.Next))},
 	} {
 		if part.text != "" {

@@ -79,3 +79,18 @@ func (g *Group) listCauses(cmd *cobra.Command, filter *windrow.TaskFilter, limit
 
 // RetryHint is printed below a table of failures.
 const RetryHint = "To retry the tasks of a cause: windrow task retry --cause CAUSE"
+
+// listDeadLetters implements task list --dead.
+func (g *Group) listDeadLetters(cmd *cobra.Command, c *windrow.Client, queue string, limit int) error {
+	if queue == "" {
+		return cli.Usagef("--dead needs --queue QUEUE: `windrow queue list` shows which queues have dead letters")
+	}
+	if other := cli.OtherFlag(cmd, "dead", "queue", "limit"); other != "" {
+		return cli.Usagef("--%s and --dead cannot be used together", other)
+	}
+	t := terminal.NewTable("TASK", "?>DELIVERIES", "?CREATED", "ENDED", "ID", "RETRIED AS", "ERROR")
+	return cli.ShowList(g.app, c.Queues.DeadLetters(cmd.Context(), queue), limit, t, func(t wire.Task) []string {
+		return []string{t.Task, fmt.Sprint(t.Delivery), g.app.Ago(t.CreatedAt.Time), g.app.Ago(t.FinishedAt.Time),
+			g.app.ID(t.ID), g.app.ID(t.RetriedAs), cli.ErrorLine(t.Error)}
+	})
+}

@@ -8,26 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
-
-func (g *Group) taskStdout() *cobra.Command {
-	return &cobra.Command{
-		Use:               "stdout ID",
-		Short:             "Print the exact stdout of a command, also after a failure",
-		Example:           "  windrow task stdout 2f1c9a04 > small.png",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			return printStdout(cmd.Context(), g.app, c, args[0])
-		}),
-	}
-}
 
 // printStdout copies the stdout of a command. A terminal receives no control characters.
 func printStdout(ctx context.Context, a *cli.App, c *windrow.Client, id string) error {
@@ -47,7 +32,7 @@ func saveOutputs(ctx context.Context, a *cli.App, c *windrow.Client, t *wire.Tas
 	case folder != "" && len(t.Files) > 0:
 		return cli.SaveOutputs(a, folder, t.Files, func(f wire.File, w io.Writer) error { return c.Tasks.DownloadFile(ctx, t.ID, f.Name, w) })
 	case folder != "" && t.State == wire.StateSuccess:
-		a.Note("nothing was saved, because the task has kept no files: select them with --outputs")
+		a.Note("nothing was saved, because the task has no output files: select them with --outputs")
 	case len(t.Files) > 0 && !a.JSON():
 		a.Note("to download the outputs: windrow task wait " + t.ID + " --save FOLDER")
 	}

@@ -86,14 +86,13 @@ either, the command shows where it would continue and what it has done since.`,
 	f.StringVar(&which.Cause, "cause", "", "tasks that failed for this `CAUSE`, which `windrow status` shows")
 	f.StringVar(&which.Task, "task", "", "calls of this `TASK`, or MODULE for all of a module's tasks")
 	f.StringVar(&which.Queue, "queue", "", "tasks of this `QUEUE`")
-	f.StringToStringVar(&which.Labels, "label", nil, "tasks with this label, `NAME=VALUE`; repeatable")
-	f.Lookup("label").DefValue = ""
+	cli.PairsVar(f, &which.Labels, "label", "tasks with this label, `NAME=VALUE`")
 	f.StringVar(&which.ErrorType, "error-type", "", "tasks that failed with this error `TYPE`")
 	f.StringVar(&which.Error, "error", "", "tasks whose error message contains this `TEXT`")
-	f.StringVar(&since, "since", "", "tasks that failed after a `TIME`, or within an age such as 1h")
-	f.StringVar(&until, "until", "", "tasks that failed before a `TIME`, or an age ago")
+	f.StringVar(&since, "since", "", "tasks that failed after this `TIME`, or within a duration such as 1h")
+	f.StringVar(&until, "until", "", "tasks that failed before this `TIME`, or more than a duration such as 7d ago")
 	f.IntVar(&which.Limit, "limit", 0, "retry at most `N`")
-	f.Uint32Var(&which.Version, "version", 0, "run version `N` of the module (default the current one)")
+	f.Uint32Var(&which.Version, "version", 0, "run version `N` of the module (default: the current one)")
 	f.BoolVar(&which.Resume, "resume", false, "continue durable functions from their last wait or commit, with their old code")
 	f.BoolVar(&which.FromStart, "from-start", false, "call durable functions again from their first line, which repeats their steps")
 	f.BoolVar(&which.DryRun, "dry-run", false, "only list the tasks")
@@ -157,7 +156,7 @@ func NoteOldSteps(ctx context.Context, a *cli.App, c *windrow.Client, run string
 		return // the repair has succeeded anyway
 	}
 	if now, err := c.Workflows.Get(ctx, kept.Name, 0); err == nil && stepsOf(now) != stepsOf(kept) {
-		a.Note(fmt.Sprintf("the run keeps its steps with their arguments and options, although the workflow has changed. "+
+		a.Note(fmt.Sprintf("the run keeps its steps with their arguments and options, even though the workflow has changed. "+
 			"To use the new ones: windrow workflow run %s --copy %s", kept.Name, run))
 	}
 }
@@ -195,7 +194,7 @@ func (g *Group) retryMany(ctx context.Context, c *windrow.Client, which wire.Ret
 		return g.app.PrintJSON(sum)
 	}
 	if sum.Running > 0 {
-		g.app.Note("left out the tasks of " + terminal.Counted(sum.Running, "running step") + ": retry them after their step has ended")
+		g.app.Note("skipped the tasks of " + terminal.Counted(sum.Running, "running step") + ": retry them after their step has ended")
 	}
 	withOthers := ", with their downstream steps."
 	if sum.Items > 0 {

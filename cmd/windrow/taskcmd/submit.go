@@ -10,11 +10,9 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/callargs"
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
-	"github.com/windrow-dev/windrow/cmd/windrow/localrun"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -22,41 +20,25 @@ import (
 func (g *Group) taskRun() *cobra.Command {
 	var flags callargs.Flags
 	var delivery cli.Delivery
-	var local localrun.Attempt
 	cmd := &cobra.Command{
-		Use:   "run (MODULE.TASK | --local PATH)",
+		Use:   "run MODULE.TASK",
 		Short: "Submit a task, wait for it and print its result",
 		Long: `Submit a task, wait for it to finish and print its result as JSON. MODULE alone means
-MODULE.main, the task of a command module. ARGS replace its default arguments.
-MODULE.TASK --help shows the parameters of a task.
+MODULE.main, the task of a command module. ARGS replace its default arguments. To list a
+task's parameters, run "windrow task run MODULE.TASK --help".
 
 On a terminal, the command shows the task's progress. It exits with 1 and the error's type
-and message if the task fails. If you interrupt the command, the task continues.
-
-With --local, run one attempt of a task from a file or folder on this machine. It is
-validated, compiled and sandboxed as on a node. But no node is needed, nothing is stored,
-and there are no retries.`,
+and message if the task fails. If you interrupt the command, the task continues.`,
 		Example: `  windrow task run sums --input '[1, 2, 3]'
   windrow task run mail.render --arg '"Ada"' --kwarg draft=true
   windrow task run log-etl --raw @access.log --timeout 30s --logs
   cat big.json | windrow task run sums --input - --retry 3 -o json
   windrow task run jq --raw @big.json -- -c .items
-  windrow task run resvg --file in.svg --outputs out.png --save . -- in.svg out.png
-  windrow task run --local job.py --task price --arg tea
-  windrow task run --local hello.wasm --task greet --input '{"name": "you"}' --logs`,
-		Args:              cli.ArgCount(0, 1),
+  windrow task run resvg --file in.svg --outputs out.png --save . -- in.svg out.png`,
+		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.CallNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			delivery.Stdout = cmd.Flag("stdout").Value.String() == "file"
-			switch {
-			case local.File != "":
-				local.Delivery = delivery
-				return localrun.Run(g.app, cmd, &local, &flags, args)
-			case local.Task != "":
-				return cli.Usagef("--task needs --local: without --local, use MODULE.TASK")
-			case len(args) == 0:
-				return cli.Usagef("missing argument; usage: %s", cmd.UseLine())
-			}
 			call, err := flags.CallWithFiles(cmd.Context(), g.app, args[0])
 			if err != nil {
 				return err
@@ -72,10 +54,9 @@ and there are no retries.`,
 			return Await(cmd.Context(), g.app, c, s.ID, delivery)
 		},
 	}
-	callargs.AddFlags(g.app, cmd, &flags)
+	flags.AddArguments(cmd)
 	addAwaitFlags(cmd, &delivery)
-	cmd.Flags().StringVar(&local.File, "local", "", "run a task of the code in `PATH` on this machine, without a node")
-	cmd.Flags().StringVar(&local.Task, "task", "", "`TASK` to run with --local (default the module's only task)")
+	flags.AddOptions(g.app, cmd, wire.ScopeCall)
 	callargs.HelpWithParameters(g.app, cmd, callargs.FindTask)
 	return cmd
 }
@@ -99,6 +80,7 @@ func (g *Group) taskWait() *cobra.Command {
 		}),
 	}
 	addAwaitFlags(cmd, &delivery)
+	cmd.Flags().BoolVar(&delivery.Stdout, "stdout", false, "print a command's exact stdout instead of its result, even if it failed")
 	return cmd
 }
 
@@ -140,8 +122,8 @@ func (g *Group) taskSubmit() *cobra.Command {
 		Long: `Submit a task and print its id immediately. MODULE alone means MODULE.main.
 
 With --batch, submit a file of calls and print the ids in the same order. Each line is a
-JSON object with the fields of a call in the API. Up to 10,000 calls are accepted all or
-none. Larger files are sent in batches of 10,000.`,
+JSON object with the fields of a call in the API. A file with up to 10,000 calls is
+submitted atomically. Larger files are sent in batches of 10,000.`,
 		Example: `  windrow task submit sums --input '[1, 2, 3]' --countdown 10m
   windrow task submit --batch calls.ndjson
   echo '{"task": "sums.main", "input": [1, 2]}' | windrow task submit --batch -`,
@@ -176,14 +158,8 @@ none. Larger files are sent in batches of 10,000.`,
 }
 
 func (g *Group) submitBatch(cmd *cobra.Command, file, key string) error {
-	var wrong error
-	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed && f.Name != "batch" && f.Name != "idempotency-key" && wrong == nil {
-			wrong = cli.Usagef("--%s and --batch cannot be used together: set the option in the calls", f.Name)
-		}
-	})
-	if wrong != nil {
-		return wrong
+	if other := cli.OtherFlag(cmd, "batch", "idempotency-key"); other != "" {
+		return cli.Usagef("--%s and --batch cannot be used together: set the option in the calls", other)
 	}
 	calls, err := readCalls(file, g.app.In)
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,17 +32,18 @@ func (g *Group) TaskCommand() *cobra.Command {
 		Short:   "Submit, run and inspect tasks",
 		Example: "  windrow task run sums --input '[1, 2, 3]'\n  windrow task list --state failure",
 	})
-	cmd.AddCommand(g.taskRun(), g.taskSubmit(), g.taskWait(), g.taskGet(), g.taskListCommand(), g.taskLogs(), g.taskStdout(), g.taskDebug(), g.taskRetry(),
-		g.taskStack(), g.taskReplay(), g.taskDismiss(), g.taskSignal(), g.taskRevoke(), g.taskDelete())
+	cmd.AddCommand(g.taskRun(), g.taskSubmit(), g.taskWait(), g.taskShow(), g.taskListCommand(), g.taskLogs(),
+		g.taskRetry(), g.taskReplay(), g.taskDismiss(), g.taskRevoke(), g.taskDelete())
 	return cmd
 }
 
-func (g *Group) taskGet() *cobra.Command {
+func (g *Group) taskShow() *cobra.Command {
 	var wait string
+	var stack bool
 	cmd := &cobra.Command{
-		Use:               "get ID",
+		Use:               "show ID",
 		Short:             "Show a task with its state, attempts, and result or error",
-		Example:           "  windrow task get 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task get 01890a5d-ac96-774b-bcce-b302099a8057 --wait 1m -o json",
+		Example:           "  windrow task show 01890a5d-ac96-774b-bcce-b302099a8057\n  windrow task show 01890a5d-ac96-774b-bcce-b302099a8057 --wait 1m -o json",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -51,6 +54,9 @@ func (g *Group) taskGet() *cobra.Command {
 			t, err := c.Tasks.WaitUpTo(cmd.Context(), args[0], hold.Std())
 			if err != nil {
 				return err
+			}
+			if stack {
+				return g.showStack(cmd.Context(), c, t.ID)
 			}
 			return g.app.Show(t, func(f *terminal.Fields) {
 				if t.RunID != "" { // an item has a run of its own, which lists do not show
@@ -63,6 +69,7 @@ func (g *Group) taskGet() *cobra.Command {
 		}),
 	}
 	cmd.Flags().StringVar(&wait, "wait", "", "wait up to this `DURATION` for the task to finish, such as 30s")
+	cmd.Flags().BoolVar(&stack, "stack", false, "show the call stack and local variables of a durable function")
 	return cmd
 }
 
@@ -199,7 +206,7 @@ func (g *Group) taskLogs() *cobra.Command {
 		}),
 	}
 	cmd.Flags().BoolVarP(&options.Follow, "follow", "f", false, "follow the log until the task has finished")
-	cmd.Flags().Uint32Var(&options.Attempt, "attempt", 0, "only attempt `N` (default the last 100)")
+	cmd.Flags().Uint32Var(&options.Attempt, "attempt", 0, "only attempt `N` (default: the last 100)")
 	return cmd
 }
 
@@ -243,8 +250,7 @@ func (g *Group) taskRevoke() *cobra.Command {
 		}),
 	}
 	f := cmd.Flags()
-	f.StringToStringVar(&which.Labels, "label", nil, "tasks with this label, `NAME=VALUE`; repeatable")
-	f.Lookup("label").DefValue = ""
+	cli.PairsVar(f, &which.Labels, "label", "tasks with this label, `NAME=VALUE`")
 	f.StringVar(&which.Queue, "queue", "", "tasks of this `QUEUE`")
 	f.StringVar(&which.Task, "task", "", "calls of this `TASK`, or MODULE for all of a module's tasks")
 	f.StringSliceVar(&which.States, "state", nil, "only tasks in these `STATES`")
@@ -259,14 +265,15 @@ func (g *Group) taskListCommand() *cobra.Command {
 	var since, until string
 	var limit int
 	var groupBy string
+	var dead bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List tasks, from the newest call or run",
-		Long: `List tasks, from the newest call or run. Steps are listed with their run, even if they
-were created much later: --since finds all recent tasks.
+		Long: `List tasks, newest first. Steps are sorted by the start of their run, even if they were
+created much later, so use --since to find all recent tasks.
 
-A search finds any part of a text, or with NAME=VALUE a whole argument. It does not read
-logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
+--search matches any substring, or a whole argument if you write NAME=VALUE. It does not
+read logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
 		Example: `  windrow task list --state failed --since 1h
   windrow task list --search 'customer_id=4711 day=2027-01-31'
   windrow task list --task sums --version 3
@@ -274,6 +281,9 @@ logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
   windrow task list --limit 0 -o json`,
 		Args: cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+			if dead {
+				return g.listDeadLetters(cmd, c, filter.Queue, limit)
+			}
 			p := &cli.FlagParser{}
 			filter.Since = p.Moment("since", since, g.app.Now())
 			filter.Until = p.Moment("until", until, g.app.Now())
@@ -313,13 +323,13 @@ logs, redacted values, or the arguments of a call that has more than 64 KiB.`,
 	f.Uint32Var(&filter.Version, "version", 0, "only tasks with version `N` of their module")
 	f.StringVar(&filter.Queue, "queue", "", "only this `QUEUE`")
 	f.StringVar(&filter.Worker, "worker", "", "only tasks whose last attempt was on this `NODE`")
-	f.StringToStringVar(&filter.Labels, "label", nil, "only tasks with this label, `NAME=VALUE`; repeatable")
-	f.Lookup("label").DefValue = ""
+	cli.PairsVar(f, &filter.Labels, "label", "only tasks with this label, `NAME=VALUE`")
 	f.StringVar(&filter.Search, "search", "", "only tasks with this `TEXT` in their name, arguments, labels or error, or at the start of their id")
-	f.StringVar(&since, "since", "", "created after a `TIME`, or within an age such as 1h")
-	f.StringVar(&until, "until", "", "created before a `TIME`, or an age ago")
-	f.StringVar(&groupBy, "group-by", "", "with `error`, list failed tasks by cause instead, of the last 24 hours or since --since")
+	f.StringVar(&since, "since", "", "created after this `TIME`, or within a duration such as 1h")
+	f.StringVar(&until, "until", "", "created before this `TIME`, or older than a duration such as 7d")
+	f.StringVar(&groupBy, "group-by", "", "with `error`, group the failures of the last 24 hours (or --since) by cause")
 	f.IntVar(&limit, "limit", 50, "list at most `N`, 0 for all")
+	f.BoolVar(&dead, "dead", false, "list the dead letters of --queue: tasks that lost too many workers")
 	cli.Complete(cmd, "group-by", groupErrors)
 	cli.Complete(cmd, "state", cli.TaskStates...)
 	g.app.CompleteFlag(cmd, "worker", cli.WorkerNames)
@@ -336,31 +346,6 @@ func (g *Group) taskRow(t wire.Task) []string {
 	code := strings.TrimSuffix(fmt.Sprintf("%s@%d", t.Module, t.Version), "@0")
 	return []string{cli.CallText(&t, g.app.Screen), state, t.Queue, fmt.Sprint(t.Attempt),
 		g.app.Ago(t.CreatedAt.Time), took(&t), code, g.app.ID(t.ID), g.app.Reason(&t)}
-}
-
-func (g *Group) taskSignal() *cobra.Command {
-	return &cobra.Command{
-		Use:               "signal ID NAME [JSON]",
-		Short:             "Send a signal to a task",
-		Example:           `  windrow task signal order-4711 paid '{"amount": 25}'`,
-		Args:              cli.ArgCount(2, 3),
-		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			value, err := cli.SentValue(args)
-			if err != nil {
-				return err
-			}
-			c, err := g.app.Connect()
-			if err != nil {
-				return err
-			}
-			s, err := c.Tasks.Signal(cmd.Context(), args[0], args[1], value)
-			if err != nil {
-				return err
-			}
-			return g.app.Say(s, "sent %s to task %s", args[1], s.ID)
-		},
-	}
 }
 
 func (g *Group) taskDelete() *cobra.Command {
@@ -393,12 +378,11 @@ func (g *Group) taskDelete() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringToStringVar(&which.Labels, "label", nil, "tasks with this label, `NAME=VALUE`; repeatable")
-	f.Lookup("label").DefValue = ""
+	cli.PairsVar(f, &which.Labels, "label", "tasks with this label, `NAME=VALUE`")
 	f.StringVar(&which.Queue, "queue", "", "tasks of this `QUEUE`")
 	f.StringVar(&which.Task, "task", "", "calls of this `TASK`, or MODULE for all of a module's tasks")
 	f.StringSliceVar(&which.States, "state", nil, "only tasks in these `STATES`")
-	f.StringVar(&until, "until", "", "tasks that were created before a `TIME`, or an age ago")
+	f.StringVar(&until, "until", "", "tasks created before this `TIME`, or older than a duration such as 7d")
 	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
 	g.app.CompleteFlag(cmd, "task", cli.CallNames)
 	return cmd
@@ -431,4 +415,23 @@ func DeleteFinished(ctx context.Context, a *cli.App, what string, ids []string, 
 		}
 		return a.Say(map[string]any{"id": id, "deleted": true}, "deleted %s %s", what, id)
 	})
+}
+
+// showStack prints where a durable function waits, with its local variables.
+func (g *Group) showStack(ctx context.Context, c *windrow.Client, id string) error {
+	stack, err := c.Tasks.Stack(ctx, id)
+	if err != nil {
+		return err
+	}
+	if g.app.JSON() {
+		return g.app.PrintJSON(stack)
+	}
+	var text strings.Builder
+	for _, f := range stack.Frames {
+		fmt.Fprintln(&text, strings.TrimSpace(fmt.Sprintf("%s:%d in %s\n  %s", f.File, f.Line, f.Function, f.Code)))
+		for _, name := range slices.Sorted(maps.Keys(f.Locals)) {
+			fmt.Fprintf(&text, "    %s = %s\n", name, strings.ReplaceAll(f.Locals[name], "\n", "\n      "))
+		}
+	}
+	return cli.CopyText(g.app.Out, strings.NewReader(text.String()), g.app.Screen.Terminal)
 }

@@ -11,9 +11,6 @@ import (
 type Live struct {
 	Out   io.Writer
 	lines int // height of the current text
-	// Page is set if the text has the terminal for itself. It then starts at the top,
-	// also after a change of the terminal's size.
-	Page bool
 }
 
 // Escape sequences of terminals. Without wrapping, a long line cannot make the text
@@ -25,14 +22,11 @@ const (
 	wrapOn    = "\x1b[?7h"
 )
 
-// Draw replaces the text. It writes everything together, so that nothing flickers. The
-// terminal can be in raw mode, in which "\n" does not return to the first column.
+// Draw replaces the text. It writes everything together, so that nothing flickers.
 func (l *Live) Draw(text string) error {
 	var b strings.Builder
 	b.WriteString(wrapOff)
-	if l.Page {
-		b.WriteString("\x1b[H")
-	} else if l.lines > 0 {
+	if l.lines > 0 {
 		fmt.Fprintf(&b, "\x1b[%dA", l.lines)
 	}
 	b.WriteByte('\r')

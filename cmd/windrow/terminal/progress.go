@@ -48,7 +48,7 @@ func ProgressText(raw json.RawMessage) string {
 	var parts []string
 	if t.Done != nil && t.Total > 0 {
 		share := min(max(*t.Done/t.Total, 0), 1)
-		parts = append(parts, Bar(share), strconv.Itoa(int(100*share))+" %", number(*t.Done)+"/"+number(t.Total))
+		parts = append(parts, bar(share), strconv.Itoa(int(100*share))+" %", number(*t.Done)+"/"+number(t.Total))
 	} else if t.Done != nil {
 		parts = append(parts, number(*t.Done))
 	}
@@ -63,8 +63,8 @@ func ProgressText(raw json.RawMessage) string {
 	return Short(Clean(strings.Join(parts, "  ")), progressWidth)
 }
 
-// Bar draws a share between 0 and 1.
-func Bar(share float64) string {
+// bar draws a share between 0 and 1.
+func bar(share float64) string {
 	full := int(share * barWidth)
 	return strings.Repeat("█", full) + strings.Repeat("░", barWidth-full)
 }
@@ -158,7 +158,7 @@ func (t *Transfer) Set(done int64) {
 		return
 	}
 	t.last = time.Now()
-	fmt.Fprintf(t.out, "\r\x1b[K%s  %s  %s of %s", t.name, Bar(min(float64(done)/float64(t.size), 1)), Size(done), Size(t.size))
+	fmt.Fprintf(t.out, "\r\x1b[K%s  %s  %s of %s", t.name, bar(min(float64(done)/float64(t.size), 1)), Size(done), Size(t.size))
 }
 
 // Write counts bytes as done.

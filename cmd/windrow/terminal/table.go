@@ -1,7 +1,6 @@
 package terminal
 
 import (
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -42,14 +41,6 @@ func (t *Table) Row(cells ...string) {
 		cells[i] = c
 	}
 	t.Rows = append(t.Rows, cells)
-}
-
-// Limit removes the last rows if there are more than n, and says how many.
-func (t *Table) Limit(n int) {
-	if hidden := len(t.Rows) - n; hidden > 0 {
-		t.Rows = t.Rows[:n]
-		t.Heads[0] += fmt.Sprintf(" (%d more)", hidden)
-	}
 }
 
 // Write prints the table. On a terminal, headings and states are highlighted.

@@ -1,4 +1,4 @@
-"""Functions for task stack and task replay."""
+"""Functions for task show --stack and task replay."""
 
 import random
 import sys

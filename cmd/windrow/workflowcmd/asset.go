@@ -19,10 +19,10 @@ import (
 func (g *Group) AssetCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "asset",
-		Short:   "Report and show changes of assets, such as tables and files",
+		Short:   "Track updates to assets, such as tables and files",
 		Example: "  windrow asset emit sales '{\"rows\": 3}'\n  windrow asset list",
 	})
-	cmd.AddCommand(g.assetEmit(), g.assetList(), g.assetShow(), g.assetDescribe(), g.assetRemove())
+	cmd.AddCommand(g.assetEmit(), g.assetList(), g.assetShow(), g.assetSet(), g.assetDelete())
 	return cmd
 }
 
@@ -75,7 +75,7 @@ func (g *Group) assetList() *cobra.Command {
 func (g *Group) assetShow() *cobra.Command {
 	return &cobra.Command{
 		Use:               "show ASSET",
-		Short:             "Show an asset with its newest events, its producers and everything that waits for it",
+		Short:             "Show an asset with its latest events, producers and consumers",
 		Example:           "  windrow asset show sales",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(assetNames),
@@ -101,28 +101,34 @@ func (g *Group) assetShow() *cobra.Command {
 	}
 }
 
-func (g *Group) assetDescribe() *cobra.Command {
-	return &cobra.Command{
-		Use:               "describe ASSET TEXT",
-		Short:             "Set the description of an asset",
-		Example:           "  windrow asset describe sales 'The sales table, one row per receipt.'",
-		Args:              cli.ArgCount(2, 2),
+func (g *Group) assetSet() *cobra.Command {
+	var description string
+	cmd := &cobra.Command{
+		Use:               "set ASSET --description TEXT",
+		Short:             "Create or update an asset",
+		Example:           "  windrow asset set sales --description 'The sales table, one row per receipt.'",
+		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(assetNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			x, err := c.Assets.Describe(cmd.Context(), args[0], args[1])
+			if !cmd.Flags().Changed("description") {
+				return cli.Usagef("nothing to set: use --description TEXT")
+			}
+			x, err := c.Assets.Describe(cmd.Context(), args[0], description)
 			if err != nil {
 				return err
 			}
-			return g.app.Say(x, "description of asset %s updated", x.Name)
+			return g.app.Say(x, "saved asset %s", x.Name)
 		}),
 	}
+	cmd.Flags().StringVar(&description, "description", "", "description `TEXT`")
+	return cmd
 }
 
-func (g *Group) assetRemove() *cobra.Command {
+func (g *Group) assetDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:               "remove ASSET",
+		Use:               "delete ASSET",
 		Short:             "Delete an asset and its events",
-		Example:           "  windrow asset remove sales",
+		Example:           "  windrow asset delete sales",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(assetNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {

@@ -20,31 +20,32 @@ import (
 func (g *Group) BackfillCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "backfill",
-		Short: "Show, pause and cancel backfills",
-		Example: `  windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --dry-run
+		Short: "Run a workflow for past dates",
+		Example: `  windrow backfill create etl --from 2026-01-01 --to 2026-01-31 --dry-run
   windrow backfill list`,
 	})
 	cmd.AddCommand(
+		g.backfillCreate(),
 		g.backfillList(),
 		g.backfillShow(),
-		g.backfillVerb("pause", "Pause a backfill: running runs continue, no new ones start", "is paused", (*windrow.BackfillService).Pause),
+		g.backfillVerb("pause", "Pause a backfill: active runs finish, but no new ones start", "is paused", (*windrow.BackfillService).Pause),
 		g.backfillVerb("resume", "Resume a paused backfill", "is resumed", (*windrow.BackfillService).Resume),
-		g.backfillVerb("cancel", "Cancel a backfill and its running runs", "is cancelled", (*windrow.BackfillService).Cancel),
+		g.backfillVerb("cancel", "Cancel a backfill and its active runs", "is cancelled", (*windrow.BackfillService).Cancel),
 	)
 	return cmd
 }
 
-func (g *Group) workflowBackfill() *cobra.Command {
+func (g *Group) backfillCreate() *cobra.Command {
 	var b wire.BackfillStart
 	var from, to, params string
-	var given []string
+	var given map[string]string
 	cmd := &cobra.Command{
-		Use:   "backfill WORKFLOW --from TIME --to TIME",
+		Use:   "create WORKFLOW --from TIME --to TIME",
 		Short: "Run a workflow for past ticks of its schedule",
-		Long: `Run a workflow for each tick of its schedule between two times that had no run yet.
-Both times are included. With --dry-run, only list those ticks.`,
-		Example: `  windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --dry-run
-  windrow workflow backfill etl --from 2026-01-01 --to 2026-01-31 --reprocess failed --max-active-runs 3`,
+		Long: `Run a workflow for every scheduled time from --from to --to, inclusive. Times that already
+have a run are skipped, unless you add --reprocess. Use --dry-run to preview the runs.`,
+		Example: `  windrow backfill create etl --from 2026-01-01 --to 2026-01-31 --dry-run
+  windrow backfill create etl --from 2026-01-01 --to 2026-01-31 --reprocess failed --max-active-runs 3`,
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.WorkflowNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -53,7 +54,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 				to         *wire.Time
 			}{{"from", from, &b.Start}, {"to", to, &b.End}} {
 				if t.text == "" {
-					return cli.Usagef("--%s is required: use a date such as 2027-01-31, a time such as 2027-01-31T06:00:00Z, or an age such as 720h", t.flag)
+					return cli.Usagef("--%s is required: use a date such as 2027-01-31, a time such as 2027-01-31T06:00:00Z, or a duration before now such as 720h", t.flag)
 				}
 				if at, err := wire.ParseTime(t.text); err == nil { // keep a date without a time, because it depends on the schedule's time zone
 					*t.to = at
@@ -65,7 +66,7 @@ Both times are included. With --dry-run, only list those ticks.`,
 				}
 				t.to.Time = at
 			}
-			all, err := cli.FlagValue("params", params, g.app.In)
+			all, err := cli.FlagText("params", params, g.app.In)
 			if err != nil {
 				return err
 			}
@@ -87,12 +88,12 @@ Both times are included. With --dry-run, only list those ticks.`,
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar(&from, "from", "", "first `TIME`, or an age such as 720h")
-	f.StringVar(&to, "to", "", "last `TIME`, or an age")
-	f.StringVar(&b.Reprocess, "reprocess", "", "which ticks to run again if they had a run: none, failed or completed")
-	f.StringVar(&b.Order, "order", "", "order of the runs: forward, or backward for the latest first")
-	f.IntVar(&b.MaxActiveRuns, "max-active-runs", 0, "run at most this many runs at the same time (default 10)")
-	f.StringArrayVar(&given, "param", nil, "parameter `NAME=VALUE` of each run; repeatable")
+	f.StringVar(&from, "from", "", "start `TIME`, or a duration before now such as 720h")
+	f.StringVar(&to, "to", "", "end `TIME`, or a duration before now")
+	f.StringVar(&b.Reprocess, "reprocess", "", "`WHICH` existing runs to repeat: none, failed or completed")
+	f.StringVar(&b.Order, "order", "", "`ORDER` of the runs: forward, or backward to start with the latest")
+	f.IntVar(&b.MaxActiveRuns, "max-active-runs", 0, "allow up to `N` runs at a time (default 10)")
+	cli.PairsVar(f, &given, "param", "parameter `NAME=VALUE` of each run")
 	f.StringVar(&params, "params", "", "all parameters of each run as a `JSON` object; @FILE reads a file, - standard input")
 	f.BoolVar(&b.DryRun, "dry-run", false, "only list the ticks that would run")
 	return cmd
@@ -107,7 +108,7 @@ func (g *Group) startBackfill(ctx context.Context, c *windrow.Client, name strin
 		return nil, err
 	}
 	if plan.Skipped > 0 {
-		g.app.Note(fmt.Sprintf("skipping %d of %s with an earlier run: after it has ended, --reprocess failed or --reprocess completed repeats it",
+		g.app.Note(fmt.Sprintf("skipping %d of %s with an earlier run: to repeat finished runs, add --reprocess failed or --reprocess completed",
 			plan.Skipped, terminal.Counted(plan.Ticks, "tick")))
 	}
 	if b.DryRun {

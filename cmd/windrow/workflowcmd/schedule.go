@@ -1,19 +1,14 @@
 package workflowcmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"iter"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/windrow-dev/windrow/cmd/windrow/callargs"
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/runcmd"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
@@ -26,19 +21,17 @@ func (g *Group) ScheduleCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "schedule",
 		Short: "Run tasks, canvases and workflows on a schedule",
-		Example: `  windrow schedule put nightly report --cron '0 2 * * *' --timezone Europe/Berlin
-  windrow schedule apply schedules.json
+		Example: `  windrow schedule set nightly report --cron '0 2 * * *' --timezone Europe/Berlin
   windrow schedule list`,
 	})
 	cmd.AddCommand(
-		g.scheduleApply(),
-		g.schedulePut(),
+		g.scheduleSet(),
 		g.scheduleList(),
 		g.scheduleShow(),
-		g.scheduleVerb("pause", "Pause a schedule; its running runs continue", "is paused", (*windrow.ScheduleService).Pause),
+		g.scheduleVerb("pause", "Pause a schedule without stopping its active runs", "is paused", (*windrow.ScheduleService).Pause),
 		g.scheduleVerb("resume", "Resume a paused schedule", "is resumed", (*windrow.ScheduleService).Resume),
 		g.scheduleTrigger(),
-		g.scheduleRemove(),
+		g.scheduleDelete(),
 	)
 	return cmd
 }
@@ -230,11 +223,11 @@ This fails if the schedule's overlap is skip or buffer and a run is still runnin
 	return cmd
 }
 
-func (g *Group) scheduleRemove() *cobra.Command {
+func (g *Group) scheduleDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:               "remove SCHEDULE",
-		Short:             "Delete a schedule; its running runs continue",
-		Example:           "  windrow schedule remove nightly",
+		Use:               "delete SCHEDULE",
+		Short:             "Delete a schedule without stopping its active runs",
+		Example:           "  windrow schedule delete nightly",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(scheduleNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
@@ -244,208 +237,4 @@ func (g *Group) scheduleRemove() *cobra.Command {
 			return g.app.Removed(args[0], "schedule "+args[0])
 		}),
 	}
-}
-
-// whenFlags contains the flags that define when a schedule is due.
-type whenFlags struct {
-	next                        string
-	cron, days, every, timezone string
-	at, assets                  []string
-	start, end, jitter          string
-	overlap, misfire, grace     string
-	catchup, dry                bool
-	canvas                      string
-}
-
-func (w *whenFlags) add(cmd *cobra.Command) {
-	f := cmd.Flags()
-	f.SortFlags = false
-	f.StringVar(&w.cron, "cron", "", "cron expression: five `FIELDS` from minute to day of week, or a name such as @daily")
-	f.StringVar(&w.days, "days", "", "if --cron has both a day of month and a day of week, run when `either` or both match (default either)")
-	f.StringVar(&w.every, "every", "", "run every `DURATION`, such as 15m")
-	f.StringArrayVar(&w.at, "at", nil, "run at this `TIME`; repeatable")
-	f.StringVar(&w.next, "next", "", "`TASK` that computes the next tick: its input is {\"schedule\", \"last_tick\", \"now\"}, its result a time or null")
-	f.StringArrayVar(&w.assets, "asset", nil, "run after an event of this `ASSET`; repeat it to wait for all of them")
-	f.StringVar(&w.timezone, "timezone", "", "IANA `NAME` of the time zone of --cron (default UTC)")
-	f.StringVar(&w.start, "start", "", "no ticks before this `TIME`")
-	f.StringVar(&w.end, "end", "", "no ticks after this `TIME`")
-	f.StringVar(&w.jitter, "jitter", "", "delay each run randomly by up to this `DURATION`")
-	f.StringVar(&w.overlap, "overlap", "", "`WHAT` to do if the previous run is still running: allow, skip, buffer or cancel (default allow)")
-	f.StringVar(&w.misfire, "misfire", "", "`WHICH` missed ticks to run later: once, skip or all (default once)")
-	f.StringVar(&w.grace, "misfire-grace", "", "ignore missed ticks that are older than this `DURATION`")
-	f.BoolVar(&w.catchup, "catchup", false, "run all missed ticks since --start")
-	f.StringVar(&w.canvas, "canvas", "", "run the canvas in this `FILE` instead of a task, - for standard input")
-	f.BoolVar(&w.dry, "dry-run", false, "only validate, and show the next ticks")
-	cli.Complete(cmd, "days", "either", "both")
-	cli.Complete(cmd, "overlap", "allow", "skip", "buffer", "cancel")
-	cli.Complete(cmd, "misfire", "once", "skip", "all")
-}
-
-// definition returns a definition with the values of the flags.
-func (w *whenFlags) definition() (wire.ScheduleDefinition, error) {
-	d := wire.ScheduleDefinition{Cron: w.cron, Days: w.days, Timezone: w.timezone, Overlap: w.overlap, Misfire: w.misfire, Catchup: w.catchup}
-	if w.next != "" {
-		d.Next = &wire.Call{Task: w.next}
-	}
-	if len(w.assets) > 0 {
-		d.Assets = &wire.AssetRule{}
-		for _, name := range w.assets {
-			d.Assets.All = append(d.Assets.All, wire.AssetRule{Asset: name})
-		}
-	}
-	p := &cli.FlagParser{}
-	d.Every = cli.Optional(p, "every", w.every, wire.ParseDuration)
-	d.Start = cli.Optional(p, "start", w.start, wire.ParseTime)
-	d.End = cli.Optional(p, "end", w.end, wire.ParseTime)
-	d.Jitter = cli.Optional(p, "jitter", w.jitter, wire.ParseDuration)
-	d.MisfireGrace = cli.Optional(p, "misfire-grace", w.grace, wire.ParseDuration)
-	for _, text := range w.at {
-		if t := cli.Optional(p, "at", text, wire.ParseTime); t != nil {
-			d.At = append(d.At, *t)
-		}
-	}
-	return d, p.Err
-}
-
-func (g *Group) schedulePut() *cobra.Command {
-	var when whenFlags
-	var flags callargs.Flags
-	cmd := &cobra.Command{
-		Use:   "put SCHEDULE (TASK | --canvas FILE)",
-		Short: "Create or update a schedule",
-		Long: `Create or update a schedule. An update keeps the counters, and a paused schedule stays
-paused. TASK accepts all options of task submit.`,
-		Example: `  windrow schedule put nightly report --cron '0 2 * * *' --timezone Europe/Berlin --overlap skip
-  windrow schedule put poll feeds.read --every 15m --jitter 1m --input '{"all": true}'
-  windrow schedule put load --every 1h --canvas load.json --dry-run`,
-		Args: cli.ArgCount(1, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if (len(args) == 2) == (when.canvas != "") {
-				return cli.Usagef("use either a TASK or --canvas FILE")
-			}
-			if when.every != "" && when.timezone != "" {
-				g.app.Note("--every ignores the time zone: for a local time of day, use --cron")
-			}
-			d, err := when.definition()
-			if err != nil {
-				return err
-			}
-			if when.canvas != "" {
-				canvas, err := runcmd.ReadCanvas(when.canvas, g.app.In)
-				if err = cmp.Or(flags.Refuse(cmd, "set it in the signatures of the canvas"), err); err != nil {
-					return err
-				}
-				d.Canvas = &canvas
-			} else {
-				call, err := flags.CallWithFiles(cmd.Context(), g.app, args[1])
-				if err != nil {
-					return err
-				}
-				d.Call = &call
-			}
-			return g.putSchedules(cmd.Context(), []namedSchedule{{args[0], d}}, when.dry)
-		},
-	}
-	when.add(cmd)
-	callargs.AddFlags(g.app, cmd, &flags)
-	return cmd
-}
-
-// namedSchedule is a definition with its name.
-type namedSchedule struct {
-	name string
-	wire.ScheduleDefinition
-}
-
-// putSchedules creates or updates schedules one by one and reports each.
-func (g *Group) putSchedules(ctx context.Context, list []namedSchedule, dry bool) error {
-	c, err := g.app.Connect()
-	if err != nil {
-		return err
-	}
-	put := func(ctx context.Context, name string, d wire.ScheduleDefinition) (*wire.Schedule, error) {
-		return c.Schedules.Put(ctx, name, d)
-	}
-	done := "is saved"
-	if dry {
-		put, done = c.Schedules.Check, "is valid"
-	}
-	for _, d := range list {
-		old, oldErr := c.Schedules.Get(ctx, d.name)
-		s, err := put(ctx, d.name, d.ScheduleDefinition)
-		if err != nil {
-			return fmt.Errorf("schedule %s: %w", d.name, err)
-		}
-		if oldErr == nil {
-			cli.NoteRemoved(g.app, "schedule "+d.name, old.Definition, s.Definition)
-		}
-		if dry && !g.app.JSON() {
-			if err := g.app.Show(s, func(f *terminal.Fields) { g.scheduleFields(f, s) }); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := g.app.Say(s, "schedule %s %s%s%s", s.Name, done, g.dueNext(s), never(s, &d.ScheduleDefinition)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// never returns a warning if all ticks of a schedule are in the past.
-func never(s *wire.Schedule, d *wire.ScheduleDefinition) string {
-	timed := d.At != nil || d.Cron != "" || d.Every != nil || d.Solar != nil
-	if !timed || s.Paused || len(s.NextFires) > 0 || s.Fired+s.Skipped+s.Missed+s.Failed > 0 {
-		return ""
-	}
-	return ", but never runs: all its times are in the past"
-}
-
-func (g *Group) scheduleApply() *cobra.Command {
-	var dry bool
-	cmd := &cobra.Command{
-		Use:   "apply FILE…",
-		Short: "Create and update schedules from files",
-		Long: `Create and update schedules from files; - is standard input. Each file is a JSON object
-with one definition per name, as PUT /v1/schedules/{name} accepts it. Unchanged schedules
-are not touched, so that you can apply the same files after each change. Schedules that
-no file names stay as they are.`,
-		Example: `  windrow schedule apply schedules.json
-  echo '{"poll": {"every": "15m", "task": "feeds.read"}}' | windrow schedule apply - --dry-run`,
-		Args: cli.ArgCount(1, -1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			var all []namedSchedule
-			for _, file := range args {
-				list, err := readSchedules(file, g.app.In)
-				if err != nil {
-					return err
-				}
-				all = append(all, list...)
-			}
-			return g.putSchedules(cmd.Context(), all, dry)
-		},
-	}
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "only validate, and show the next ticks")
-	return cmd
-}
-
-// readSchedules reads the schedules in a file, sorted by name.
-func readSchedules(file string, stdin io.Reader) ([]namedSchedule, error) {
-	b, err := cli.ReadFile(file, stdin)
-	if err != nil {
-		return nil, err
-	}
-	var raw map[string]json.RawMessage
-	if err := json.Unmarshal(b, &raw); err != nil {
-		return nil, cli.Usagef(`%s: use an object with one definition per name, such as {"poll": {"every": "15m", "task": "feeds.read"}}: %w`, file, err)
-	}
-	var list []namedSchedule
-	for _, name := range slices.Sorted(maps.Keys(raw)) {
-		var d wire.ScheduleDefinition
-		if err := wire.DecodeNoCopy(raw[name], &d); err != nil {
-			return nil, cli.Usagef("%s: %s: %w", file, name, err)
-		}
-		list = append(list, namedSchedule{name, d})
-	}
-	return list, nil
 }

@@ -25,22 +25,21 @@ func New(app *cli.App) *Group { return &Group{app: app} }
 func (g *Group) WorkflowCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:   "workflow",
-		Short: "Create workflows, start their runs and compare their versions",
-		Example: `  windrow workflow apply etl.yaml
+		Short: "Run, pause and inspect workflows",
+		Example: `  windrow workflow list
   windrow workflow run etl --param day=2027-01-31 --wait
   windrow workflow diff etl`,
 	})
 	cmd.AddCommand(
-		g.workflowApply(),
 		g.workflowList(),
 		g.workflowShow(),
 		g.workflowDiff(),
 		g.workflowRun(),
-		g.workflowBackfill(),
-		g.workflowVerb("pause", "Pause a workflow: running runs continue, new ones are queued", "is paused", (*windrow.WorkflowService).Pause),
+		g.workflowVerb("pause", "Pause a workflow: active runs finish, and new ones are queued", "is paused", (*windrow.WorkflowService).Pause),
 		g.workflowVerb("resume", "Resume a paused workflow", "is resumed", (*windrow.WorkflowService).Resume),
-		g.workflowRemove(),
+		g.workflowDelete(),
 	)
+	g.app.SuggestNames(cli.WorkflowNames, cmd.Commands()...)
 	return cmd
 }
 
@@ -104,7 +103,7 @@ func (g *Group) workflowShow() *cobra.Command {
 			})
 		}),
 	}
-	cmd.Flags().IntVar(&version, "version", 0, "version `N` (default the newest)")
+	cmd.Flags().IntVar(&version, "version", 0, "version `N` (default: the latest)")
 	return cmd
 }
 
@@ -112,7 +111,7 @@ func (g *Group) workflowDiff() *cobra.Command {
 	var from, to int
 	cmd := &cobra.Command{
 		Use:               "diff WORKFLOW",
-		Short:             "Compare two versions of a workflow (default the newest two)",
+		Short:             "Compare two versions of a workflow (by default, the latest two)",
 		Example:           "  windrow workflow diff etl\n  windrow workflow diff etl --from 1 --to 4",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.WorkflowNames),
@@ -159,11 +158,11 @@ func (g *Group) workflowVerb(verb, about, done string, do func(*windrow.Workflow
 	}
 }
 
-func (g *Group) workflowRemove() *cobra.Command {
+func (g *Group) workflowDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:               "remove WORKFLOW",
-		Short:             "Delete a workflow and its schedule; finished runs stay",
-		Example:           "  windrow workflow remove etl",
+		Use:               "delete WORKFLOW",
+		Short:             "Delete a workflow and its schedule, but keep its finished runs",
+		Example:           "  windrow workflow delete etl",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.WorkflowNames),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {

@@ -101,7 +101,7 @@ def load(work: pathlib.Path) -> None:
     """Submits tasks of three kinds, in waves."""
     client = [str(ROOT / "bin/windrow"), "--server", f"http://{SERVERS[0]}"]
     (work / "jobs.py").write_text(JOBS)
-    subprocess.run([*client, "cluster", "wait"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([*client, "cluster", "status", "--wait"], check=True, stdout=subprocess.DEVNULL)
     subprocess.run([*client, "push", str(work / "jobs.py")], check=True, stdout=subprocess.DEVNULL)
     end = time.monotonic() + MINUTES * 60
     number = 0

@@ -24,4 +24,4 @@ class Settings(unittest.TestCase):
     def test_variables(self):
         node = testing.Node(variables={"limits": {"rows": 3}, "nothing": None})
         self.assertEqual(node.run(read_variables).result, [{"rows": 3}, None, "eu"])
-        self.assertIn("windrow variable put limits", testing.run(read_variables).error.message)
+        self.assertIn("windrow variable set limits", testing.run(read_variables).error.message)

@@ -11,7 +11,7 @@ import re
 import unittest
 from unittest import mock
 
-from windrow import InvalidArguments, Task, __main__, http, testing, workflow
+from windrow import InvalidArguments, Task, _replay, http, testing, workflow
 from windrow._schema import _options
 from windrow._tasks import _hints, _task
 from windrow._tasks._workflow import workflows
@@ -149,7 +149,7 @@ class Mistakes(unittest.TestCase):
         with mock.patch("urllib.request.OpenerDirector.open") as send, mock.patch.dict("os.environ", WINDROW_HEADERS_SHOP="Key: a:b"):
             send.return_value.__enter__.return_value = mock.Mock(status=401, headers={}, read=bytes)
             with contextlib.redirect_stderr(io.StringIO()) as printed:
-                __main__._forward("shop", "http://localhost", testing.Request("GET", "/a?b=1&b=2", {}, b""))
+                _replay._forward("shop", "http://localhost", testing.Request("GET", "/a?b=1&b=2", {}, b""))
         self.assertEqual(send.call_args.args[0].headers, {"Key": "a:b"})
         self.assertEqual(send.call_args.args[0].full_url, "http://localhost/a?b=1&b=2")
         self.assertIn("set WINDROW_HEADERS_SHOP", printed.getvalue())

@@ -168,7 +168,9 @@ def _breakpoint(*args: Any, **kwargs: Any) -> None:
     """Replaces the debugger, which has no terminal here."""
     if os.environ.get("PYTHONBREAKPOINT") != "0":
         task = _host.envelope.get("id", "ID")
-        raise Fatal(f"breakpoint() has no terminal on a node. Run the task on your machine: windrow task debug {task}")
+        raise Fatal(
+            f"breakpoint() has no terminal on a node. Run the task on your machine: windrow task replay {task} --live"
+        )
 
 
 def _freeze_objects() -> None:

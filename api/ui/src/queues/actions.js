@@ -51,7 +51,7 @@ function purge(queue, done) {
   ask({
     title: `Purge ${queue.name}?`,
     text: `This revokes every waiting task in the queue: ready tasks (currently ${count(queue.pending)}), delayed tasks, retries and paused durable functions, including steps of runs. Running tasks will continue. This can't be undone.`,
-    command: `windrow task revoke --queue ${queue.name} --state pending,retry`,
+    command: `windrow queue purge ${queue.name}`,
     action: 'Purge',
     danger: true,
     run: async () => {

@@ -41,7 +41,7 @@
   const flags = (r) =>
     Object.keys(FIELDS)
       .filter((k) => r[k] !== undefined && r[k] !== '')
-      .map((k) => `--${k.replace('_', '-')} ${quoted(r[k])}`)
+      .map((k) => (k === 'rate_limit' ? `--option ${k}=${quoted(r[k])}` : `--${k} ${quoted(r[k])}`))
       .join(' ');
 
   // All routes are stored together. before is the list, with its version, on which the change is based.

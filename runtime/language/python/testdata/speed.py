@@ -1,7 +1,7 @@
 """Measures numpy and pandas. Run it in both ways to compare them:
 
     windrow push speed.py && windrow task run speed.measure --memory 400MiB
-    python3 -m windrow speed.py measure
+    python3 -c 'import speed; print(speed.measure())'
 """
 
 import io

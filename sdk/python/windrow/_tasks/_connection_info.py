@@ -36,7 +36,7 @@ def connection_info(name: str) -> ConnectionInfo:
     except _host.HostError as e:
         raise ConnectionError(e.args[-1]) from None
     if found is None:
-        raise ConnectionError(f"there is no connection {name}: create it with windrow connection put {name} URL")
+        raise ConnectionError(f"there is no connection {name}: create it with windrow connection set {name} URL")
     return ConnectionInfo(
         **{field.name: found[field.name] for field in dataclasses.fields(ConnectionInfo) if field.name in found}
     )

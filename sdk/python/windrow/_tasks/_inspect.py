@@ -1,4 +1,4 @@
-"""Shows a copy of a function, for ``windrow task stack`` and ``windrow task replay``. The host discards the copy."""
+"""Shows a copy of a function, for ``windrow task show --stack`` and ``windrow task replay``. The host discards the copy."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ def variable(name: str, default: Any = _REQUIRED) -> Any:
     if value := _read(_host.VARIABLE, "vars", name):
         return json.loads(value)
     if default is _REQUIRED:
-        raise LookupError(f"there is no variable {name}: create it with windrow variable put {name} VALUE")
+        raise LookupError(f"there is no variable {name}: create it with windrow variable set {name} VALUE")
     return default
 
 

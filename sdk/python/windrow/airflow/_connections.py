@@ -168,7 +168,7 @@ class Connection:
             return cls(conn_id, "fs", extra={"path": "/"})
         if stored is None:
             raise AirflowNotFoundException(
-                f"there is no connection {conn_id}: create it with windrow connection put {conn_id} URL"
+                f"there is no connection {conn_id}: create it with windrow connection set {conn_id} URL"
             )
         found = cls(conn_id, stored["type"])
         found._views = _for_users(conn_id, stored), _for_providers(conn_id, stored)

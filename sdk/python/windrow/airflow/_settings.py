@@ -41,7 +41,7 @@ class Variable:
         if text is not None:
             return json.loads(text) if deserialize_json else text
         if default is NOTSET:
-            raise AirflowRuntimeError(f"there is no variable {key}: create it with windrow variable put {key} VALUE")
+            raise AirflowRuntimeError(f"there is no variable {key}: create it with windrow variable set {key} VALUE")
         return default
 
     @classmethod

@@ -1,7 +1,4 @@
-"""Runs a task of a file without a node, or prints what the file contains.
-
-python -m windrow job.py price '{"order": {"lines": []}}'
-python -m windrow job.py
+"""Runs a task with local code, for ``windrow task replay --live``, which passes the path of a JSON file.
 
 WINDROW_CONNECTION_NAME can have the URL of a connection, and WINDROW_SECRET_NAME the value of a secret.
 WINDROW_HEADERS_NAME can have the headers of a connection, one on each line, such as "X-Api-Key: 123".
@@ -28,27 +25,15 @@ from ._tasks._http import Response
 from ._tasks._task import tasks
 
 
-def main(arguments: list[str]) -> int:
-    if len(arguments) == 2 and arguments[0] == "--debug":  # the file comes from windrow task debug
-        job = json.loads(pathlib.Path(arguments[1]).read_text(encoding="utf-8"))
-        stored = {each["name"]: each for each in job.get("connections", ())}
-        for name, each in stored.items():  # before the import, which can call connection()
-            if each["type"] in ("http", *DATABASE_TYPES) and not _missing_variable(each):
-                os.environ.setdefault(_variable("connection", name), _url(each))
-        if _load(job["entry"], job["folder"]) is None:
-            return 1
-        return _run(job["task"], job["arguments"], debug=True, connections=stored, **job["settings"])
-    if not 1 <= len(arguments) <= 3 or arguments[0].startswith("-"):
-        print(__doc__, file=sys.stderr)
-        return 2
-    file = pathlib.Path(arguments[0])
-    manifest = _load(file.stem, str(file.parent))
-    if manifest is None:
+def main(path: str) -> int:
+    job = json.loads(pathlib.Path(path).read_text(encoding="utf-8"))
+    stored = {each["name"]: each for each in job.get("connections", ())}
+    for name, each in stored.items():  # before the import, which can call connection()
+        if each["type"] in ("http", *DATABASE_TYPES) and not _missing_variable(each):
+            os.environ.setdefault(_variable("connection", name), _url(each))
+    if _load(job["entry"], job["folder"]) is None:
         return 1
-    if len(arguments) == 1:
-        print(json.dumps(manifest, indent=2, ensure_ascii=False))
-        return 0
-    return _run(arguments[1], {"input": json.loads(arguments[2])} if arguments[2:] else {})
+    return _run(job["task"], job["arguments"], debug=True, connections=stored, **job["settings"])
 
 
 def _load(entry: str, folder: str) -> dict[str, Any] | None:
@@ -158,4 +143,4 @@ def _forward(connection: str, url: str, request: testing.Request) -> Response:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main(sys.argv[1]))

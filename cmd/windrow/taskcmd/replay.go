@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,7 +22,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// debugJob is the input of python -m windrow --debug.
+// debugJob is the input of the Python module windrow._replay.
 type debugJob struct {
 	Folder    string `json:"folder"`
 	Entry     string `json:"entry"`
@@ -42,32 +41,50 @@ type debugJob struct {
 	Connections []wire.Connection `json:"connections,omitempty"` // their secrets are masked
 }
 
-func (g *Group) taskDebug() *cobra.Command {
+func (g *Group) taskReplay() *cobra.Command {
+	var live bool
 	var python string
 	cmd := &cobra.Command{
-		Use:   "debug ID [PATH]",
-		Short: "Run a Python task on this machine with its input, in a debugger",
-		Long: `Run a task again in your own Python, with its arguments and the variables of its namespace.
-It stops at breakpoint(), and in pdb where it fails. PATH is the file or folder that you
-push; the default is MODULE.py, or else the current folder. Nothing changes in the cluster.
-Its requests are real. "windrow task replay" repeats a failure with the recorded answers instead.
+		Use:   "replay ID [--live [PATH]]",
+		Short: "Repeat a task on this machine to debug it",
+		Long: `Repeat the last failed attempt of a task in a sandbox on this machine, with the same code
+and the responses that it received. The replay sends no requests and changes nothing in the
+cluster. Python stops in pdb at the failure. Secrets are not masked, so you need the
+"records" permission. To run the task again in the cluster, use "windrow task retry".
 
-The task has no sandbox, checkpoint or state. Connections without credentials need no setup.
-Credentials stay in the cluster: set WINDROW_HEADERS_NAME to the headers of a connection, one on
-each line, such as "X-Api-Key: 123". WINDROW_CONNECTION_NAME can have another URL for it,
-and WINDROW_SECRET_NAME the value of a secret.`,
-		Example:           "  windrow task debug 2f1c9a04\n  windrow task debug 2f1c9a04 billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'",
+With --live, run your local code instead, in your own Python and with real requests. The
+task gets its original arguments and the variables of its namespace, but no sandbox,
+checkpoint or state. It stops at breakpoint(), and in pdb if it fails. PATH is the file or
+folder that you push. The default is MODULE.py, or else the current folder.
+
+Credentials never leave the cluster, so --live reads them from environment variables:
+
+  WINDROW_HEADERS_NAME     headers of a connection, one per line, such as "X-Api-Key: 123"
+  WINDROW_CONNECTION_NAME  URL of a connection
+  WINDROW_SECRET_NAME      value of a secret`,
+		Example: `  windrow task replay 2f1c9a04
+  echo 'p response.text' | windrow task replay 2f1c9a04
+  windrow task replay 2f1c9a04 --live
+  windrow task replay 2f1c9a04 --live billing/ --python 'python -m debugpy --listen 5678 --wait-for-client'`,
 		Args:              cli.ArgCount(1, 2),
 		ValidArgsFunction: g.app.CompleteFirst(cli.FailedTaskIDs),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			job, err := g.newDebugJob(cmd.Context(), c, args[0], strings.Join(args[1:], ""))
+			path := strings.Join(args[1:], "")
+			if !live && (path != "" || python != "") {
+				return cli.Usagef("a replay runs the code that failed: add --live to run your local code")
+			}
+			if !live {
+				return localrun.Replay(cmd.Context(), g.app, args[0])
+			}
+			job, err := g.newDebugJob(cmd.Context(), c, args[0], path)
 			if err != nil {
 				return err
 			}
 			return job.run(cmd.Context(), g, strings.Fields(python))
 		}),
 	}
-	cmd.Flags().StringVar(&python, "python", "", "`COMMAND` that starts Python (default that of the virtual environment, or python3)")
+	cmd.Flags().BoolVar(&live, "live", false, "run your local Python code with real requests, instead of the recording")
+	cmd.Flags().StringVar(&python, "python", "", "`COMMAND` that starts Python for --live (default: the virtual environment's, or python3)")
 	return cmd
 }
 
@@ -91,7 +108,7 @@ func (g *Group) newDebugJob(ctx context.Context, c *windrow.Client, id, path str
 		g.app.Note(`these arguments are redacted, so the task receives "***" for them: ` + strings.Join(t.Redact, ", "))
 	}
 	if len(t.InputFiles) > 0 {
-		g.app.Note("the files of the call are not copied to this machine: put them into /tmp, or use windrow task replay")
+		g.app.Note("the files of the call are not copied to this machine: put them into /tmp, or leave out --live")
 	}
 	job.Arguments.Args, job.Arguments.Kwargs, job.Arguments.Input = t.Args, t.Kwargs, t.Input
 	job.Settings.ID, job.Settings.Attempt, job.Settings.Variables = t.ID, max(t.Attempt, 1), map[string]json.RawMessage{}
@@ -137,61 +154,17 @@ func (job *debugJob) run(ctx context.Context, g *Group, python []string) (err er
 		return fmt.Errorf("write the input of the task: %w", err)
 	}
 	// Ctrl-C belongs to the debugger.
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), python[0], slices.Concat(python[1:], []string{"-m", "windrow", "--debug", file.Name()})...)
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), python[0], slices.Concat(python[1:], []string{"-m", "windrow._replay", file.Name()})...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = g.app.In, g.app.Out, g.app.Err
 	if g.app.Screen.Terminal { // debuggers need the terminal itself
 		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	}
 	err = cmd.Run()
 	if _, exited := errors.AsType[*exec.ExitError](err); exited {
-		return cli.FailCheck(errors.New("the task has not succeeded on this machine"))
+		return cli.FailCheck(errors.New("the task failed on this machine"))
 	}
 	if err != nil {
 		return cli.Usagef("start Python: %w: name it with --python", err)
 	}
 	return nil
-}
-
-func (g *Group) taskStack() *cobra.Command {
-	return &cobra.Command{
-		Use:               "stack ID",
-		Short:             "Show the line and variables of a durable function",
-		Example:           "  windrow task stack order-4711",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.TaskIDs),
-		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			stack, err := c.Tasks.Stack(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			if g.app.JSON() {
-				return g.app.PrintJSON(stack)
-			}
-			var text strings.Builder
-			for _, f := range stack.Frames {
-				fmt.Fprintln(&text, strings.TrimSpace(fmt.Sprintf("%s:%d in %s\n  %s", f.File, f.Line, f.Function, f.Code)))
-				for _, name := range slices.Sorted(maps.Keys(f.Locals)) {
-					fmt.Fprintf(&text, "    %s = %s\n", name, strings.ReplaceAll(f.Locals[name], "\n", "\n      "))
-				}
-			}
-			return cli.CopyText(g.app.Out, strings.NewReader(text.String()), g.app.Screen.Terminal)
-		}),
-	}
-}
-
-func (g *Group) taskReplay() *cobra.Command {
-	return &cobra.Command{
-		Use:   "replay ID",
-		Short: "Repeat a failed attempt here, from its record",
-		Long: `Repeat the last failed attempt of a task in a sandbox on this machine, with its exact code
-and the answers that it has received. It sends no request, and nothing changes in the cluster.
-Python stops in pdb at the failure. Secrets are not masked, so you need the right "records".
-
-To try changed code in your own Python, with real requests, use "windrow task debug".
-To run the task again in the cluster, use "windrow task retry".`,
-		Example:           "  windrow task replay 2f1c9a04\n  echo 'p response.text' | windrow task replay 2f1c9a04",
-		Args:              cli.ArgCount(1, 1),
-		ValidArgsFunction: g.app.CompleteFirst(cli.FailedTaskIDs),
-		RunE:              func(cmd *cobra.Command, args []string) error { return localrun.Replay(cmd.Context(), g.app, args[0]) },
-	}
 }
