@@ -378,3 +378,13 @@ func TestWorkflows_refuseStepsThatIgnoreARejection(t *testing.T) {
 	b.do("PUT", "/v1/workflows/a", `{"tasks":{"ok":{"approve":{}},"pay":{"wait":{"for":0},"after":["ok"],"trigger_rule":"none_failed"}}}`).
 		problem(400, wire.CodeInvalidField)
 }
+
+func TestWorkflows_suggestTheNameWithoutItsModule(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.do("PUT", "/v1/workflows/nightly", etl).ok(201, nil)
+	p := b.do("POST", "/v1/workflows/shop.nightly/runs", "{}").problem(404, wire.CodeNotFound)
+	if !strings.Contains(p.Detail, `use "nightly"`) {
+		t.Errorf("the error does not name the workflow: %s", p.Detail)
+	}
+}

@@ -106,7 +106,7 @@ var Sentences = []Sentence{
 	{"not_a_workflow_run", "run", "run %s is not a workflow run and cannot be cleared: submit it again"},
 	{"not_resumable", "task", "task %s cannot be resumed, because its record is no longer stored: retry it from the start"},
 	{"not_retryable", "task", "task %s has not failed, or was already retried"},
-	{"overlap_refused", "run schedule", "run %s of schedule %q is still running and its overlap policy allows no second run: wait for it or cancel it"},
+	{"overlap_refused", "run schedule", "run %s is still running, and the overlap policy of schedule %q allows no second run: wait for it or cancel it"},
 	{"overlap_unknown", "overlap", "overlap %d is unknown"},
 	{"parameters_too_large", "namespace limit_mib",
 		"the unfinished runs of namespace %q have too large parameters: the limit is %d MiB in total. Wait until some end, or pass references to large data"},

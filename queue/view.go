@@ -233,6 +233,7 @@ const (
 	WaitsForPool      = "pool"
 	WaitsForKey       = "concurrency_key"
 	WaitsForRun       = "max_active_tasks"
+	WaitsForResume    = "paused run"
 	WaitsForQueue     = "paused queue"
 	WaitsForNamespace = "stopped namespace"
 	WaitsForModule    = "stopped module"

@@ -72,6 +72,8 @@ type Node struct {
 	// RequiredSetups lists indirect upstream setups in ascending order. They
 	// must have succeeded, whatever the trigger rule says.
 	RequiredSetups []uint32
+	// AllowFailure keeps a failure of the node from failing the run.
+	AllowFailure bool
 }
 
 // A task's place in its run combines its ordinal with the number of times that
@@ -105,6 +107,7 @@ type node struct {
 	as               InputMode
 	isErr, cb, whole bool
 	setup, teardown  bool
+	allowFailure     bool
 	failsRun         bool // its failure makes the run fail
 }
 
@@ -134,7 +137,7 @@ var ErrGraph = errors.New("damaged graph")
 type Builder struct {
 	g Graph
 	// Leaves makes only the last nodes decide whether the run fails, as in
-	// Airflow. Otherwise every node does.
+	// Airflow. Otherwise every node does, including teardowns.
 	Leaves bool
 	// Prompt starts nodes with the rule always together with the run. Otherwise
 	// they start after the end of their first upstream node.
@@ -170,7 +173,7 @@ func (b *Builder) Add(n *Node) error {
 	}
 	x := node{ups: span{uint32(len(g.ups)), uint32(len(n.Ups))}, from: n.From, chunk: n.Chunk, listed: n.Listed,
 		first: n.First, base: g.tasks, kind: n.Kind, rule: n.Rule, as: n.InputMode, isErr: n.Error, cb: n.Callback, whole: n.Whole,
-		setup: n.Setup, teardown: n.Teardown}
+		setup: n.Setup, teardown: n.Teardown, allowFailure: n.AllowFailure}
 	switch n.Kind {
 	case Task:
 		x.size = 1
@@ -253,10 +256,14 @@ func (b *Builder) Graph() *Graph {
 // failsRun reports whether a node's failure makes the run fail.
 func (b *Builder) failsRun(n uint32) bool {
 	g := &b.g
-	if x := &g.nodes[n]; x.cb || x.teardown {
+	x := &g.nodes[n]
+	switch {
+	case x.cb || x.allowFailure:
 		return false
+	case b.Leaves:
+		return !x.teardown && g.last(n)
 	}
-	return !b.Leaves || g.last(n)
+	return true
 }
 
 // last reports whether a node has only callbacks and teardowns downstream.
@@ -264,8 +271,8 @@ func (g *Graph) last(n uint32) bool {
 	return !slices.ContainsFunc(g.downsOf(n), func(d uint32) bool { return !g.nodes[d].cb && !g.nodes[d].teardown })
 }
 
-// Exits returns the last nodes, without callbacks and teardowns. If only the
-// leaves decide about the run, their values form its result.
+// Exits returns the last nodes, without callbacks and teardowns. Their values
+// form the result of a workflow run.
 func (g *Graph) Exits() (exits []uint32) {
 	for i := range g.nodes {
 		if x := &g.nodes[i]; !x.cb && !x.teardown && g.last(uint32(i)) {
@@ -312,6 +319,9 @@ func (g *Graph) Kind(n uint32) Kind { return g.nodes[n].kind }
 // Callback reports whether a node is a callback, which does not affect the
 // final state of the run.
 func (g *Graph) Callback(n uint32) bool { return g.nodes[n].cb }
+
+// AllowsFailure reports whether the workflow handles a failure of the node.
+func (g *Graph) AllowsFailure(n uint32) bool { return g.nodes[n].allowFailure }
 
 // Given returns the input of a node's task: the value of node from, passed with
 // the mode as. If failed is set, the task receives the error that made from

@@ -138,9 +138,7 @@ func (h *Handlers) signalRun(req *endpoint.Request) error {
 		if json.Unmarshal(n.Logic, &l) != nil {
 			return false
 		}
-		awaitsAnswer := l.Answer != nil && l.Answer.Signal == name
-		awaitsEvent := l.Poll != nil && l.Poll.Event == name
-		return awaitsAnswer || awaitsEvent
+		return l.Answer != nil && l.Answer.Signal == name
 	}) {
 		_, err := h.Find(req.Namespace, req.ID)
 		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: check the name. "+

@@ -114,7 +114,7 @@ func randomStep(r *rand.Rand, behind []string) (s step, runs queue.State) {
 	case 2:
 		s.rules, s.own = `{"when":"params.n == 2","call":{"input":"${run.id}"}}`, true
 	case 3:
-		s.rules, runs = `{"map":{"over":[],"do":{"task":"mod.main"}}}`, queue.Skipped
+		s.rules, runs = `{"map":{"over":[],"skip_if_empty":true,"do":{"task":"mod.main"}}}`, queue.Skipped
 	case 4:
 		s.rules = `{"map":{"over":[1,2],"do":{"task":"mod.main"}}}`
 	case 5:

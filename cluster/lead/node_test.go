@@ -38,7 +38,7 @@ func TestNodesOfWorkflows(t *testing.T) {
 		{"map", []step{{name: "a", rules: `{"map":{"over":[1,2,3],"do":{"task":"mod.main","input":{"add":["${item}","${index}"]}}}}`},
 			{name: "b", after: "a", own: true, rules: `{"call":{"input":"${tasks.a.result.size()}"}}`}},
 			`success: a success [1,3,5]; b success 3`},
-		{"empty map", []step{{name: "a", rules: `{"map":{"over":[],"do":{"task":"mod.main"}}}`}, {name: "b", after: "a"}},
+		{"empty map", []step{{name: "a", rules: `{"map":{"over":[],"skip_if_empty":true,"do":{"task":"mod.main"}}}`}, {name: "b", after: "a"}},
 			`success: a skipped skipped; b skipped`},
 		{"failing map", []step{{name: "a", rules: `{"map":{"over":[{},{"fail":"no_stock"}],"do":{"task":"mod.main"}}}`}, {name: "b", after: "a"}},
 			`failed: a failure [{},null]; b upstream_failed dependency`},

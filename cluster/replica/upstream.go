@@ -80,7 +80,7 @@ func (r reader) blocked(run *workflow.View, g state.RunGraph, node uint32) (by s
 	case run.State == workflow.Queued:
 		return "turn of the run", nil, nil
 	case run.Paused:
-		return "paused run", nil, nil
+		return queue.WaitsForResume, nil, nil
 	}
 	for _, up := range g.Ups(node) {
 		if len(names) == maxBlockers {

@@ -14,8 +14,9 @@ func TestCancelledMap_makesNothingAfterReload(t *testing.T) {
 	c := mapRun(1, 50)
 	r.m.max.entryBudget = 80 // shareOfNewWork leaves 10 of them for the map
 	running := r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{c}}).Effects.Assigned
+	running = append(running, r.do(&command.Continue{}).Effects.Assigned...)
 	r.m.max.entryBudget = maxTransitions
-	running = append(running, r.do(&command.ControlRun{Namespace: "default", ID: c.ID, Action: command.ActionPause}).Effects.Assigned...)
+	r.do(&command.ControlRun{Namespace: "default", ID: c.ID, Action: command.ActionPause})
 	if len(running) < 2 || len(running) > 49 {
 		t.Fatalf("%d of 50 items run; the test needs a map that is half made", len(running))
 	}

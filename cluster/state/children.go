@@ -105,7 +105,7 @@ func (cs *children) startStaged(b *childBatch, parts uint32) {
 
 func (cs *children) startWorkflow(b *childBatch, c *command.StartRun) *command.Result {
 	parent := b.parent.ref()
-	r, refused := cs.workflows.enqueue(c, cs.codeAbove(parent))
+	r, refused := cs.workflows.enqueue(c, runOrigin{parent: cs.codeAbove(parent)})
 	if refused != nil {
 		return refused
 	}

@@ -198,7 +198,7 @@ func (ds *decisions) startSuspendedRuns(t *task, h *command.Suspend) (made []que
 		code = parent.workflow.code
 	}
 	for i := range h.Starts {
-		r, refused := ds.workflows.enqueue(&h.Starts[i], code)
+		r, refused := ds.workflows.enqueue(&h.Starts[i], runOrigin{parent: code})
 		if refused != nil {
 			ds.runs.cancelChildren(made)
 			return nil, refused

@@ -439,8 +439,7 @@ func (ld *loader) loadSchedule(key, v []byte) error {
 		ld.schedules.nextTickRuns[s.asked] = s
 	}
 	if b := record.Buffered; b != nil {
-		s.buffered = &waitingFire{tick: b.Tick, run: b.Run, meta: slices.Clone(b.Meta)}
-		ld.schedules.buffered[s.last] = s
+		ld.schedules.buffer(s, &waitingFire{after: b.After, tick: b.Tick, run: b.Run, meta: slices.Clone(b.Meta)})
 	}
 	s.doc = ld.catalog.Get(catalog.Key{Kind: command.KindSchedule, Namespace: name.Namespace, Name: name.Name}).Newest()
 	if s.doc == nil {

@@ -168,10 +168,10 @@ func (ld *loader) loadRunQueues() {
 // loadWorkflowRun connects a run with its workflow and its code, which are already loaded.
 func (ld *loader) loadWorkflowRun(r *run, record *workflowRunRecord) error {
 	w := &workflowRun{
-		doc: ld.versionOf(r.namespace, record.Name, record.Version), pos: -1, cancelPos: -1,
+		doc: ld.versionOf(r.namespace, record.Name, record.Version), pos: -1, cancelPos: -1, unscheduledPos: -1,
 		ticket: record.Ticket, logical: record.LogicalDate, began: record.Began, fault: record.Fault,
 		again: record.Reopens, passed: record.Passed, clears: restoreClears(record.Clears),
-		code: make(runCode, len(record.Code)), keepsCode: record.KeepsCode,
+		code: make(runCode, len(record.Code)), keepsCode: record.KeepsCode, scheduled: record.Scheduled,
 	}
 	if record.Cancelling {
 		w.cancelPos = 0 // the real place is set by loadRunQueues
@@ -187,6 +187,7 @@ func (ld *loader) loadWorkflowRun(r *run, record *workflowRunRecord) error {
 	}
 	r.workflow, r.plan = w, ld.runTable.plans[w.doc.Workflow.Plan]
 	w.runQueue = ld.runTable.runQueueOf(runQueueName{r.namespace, record.Name, record.Backfill})
+	ld.runTable.addUnscheduled(r)
 	w.doc.Live++
 	w.code.retain()
 	ld.pinAgain(r, record.Pinned)

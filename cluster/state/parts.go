@@ -107,7 +107,7 @@ func (p *parts) init(e entry.Entry, max limits) {
 	p.schedules = schedules{
 		ledger: lg, runTable: &p.runTable, assets: &p.assets,
 		admission: &p.admission, runs: &p.runs, workflows: &p.workflows,
-		byName: map[workflow.ScheduleName]*schedule{}, buffered: map[queue.ID]*schedule{}, nextTickRuns: map[queue.ID]*schedule{},
+		byName: map[workflow.ScheduleName]*schedule{}, buffered: map[queue.ID]map[*schedule]bool{}, nextTickRuns: map[queue.ID]*schedule{},
 	}
 	p.documents = documents{
 		ledger: lg, taskTable: &p.taskTable, runTable: &p.runTable, assets: &p.assets,

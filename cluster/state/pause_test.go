@@ -68,3 +68,32 @@ func TestPause_largeRunTakesSeveralEntries(t *testing.T) {
 		}
 	}
 }
+
+func TestPause_holdsItemsThatAreAlreadyQueued(t *testing.T) {
+	n := step("map")
+	n.Decide = workflow.DecideBeforeTask
+	r := newFlowRig(t, command.WorkflowOptions{}, n)
+	r.start(1)
+	v := r.m.Deciding()[0]
+	const items = 14
+	running := r.do(&command.Decide{ID: v.ID, Resumes: v.Decisions, Suspend: &command.Suspend{Runs: []command.NewRun{mapRun(9, items)}}}).Effects.Assigned
+	for len(running) < 10 { // the slots of the worker
+		running = append(running, r.do(&command.Continue{}).Effects.Assigned...)
+	}
+	r.drain()
+	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionPause})
+	for _, a := range running {
+		if started := r.complete(r.worker, a, done("1")).Effects.Assigned; len(started) > 0 {
+			t.Fatalf("the paused run has started %d items", len(started))
+		}
+	}
+	r.drain()
+	r.reload()
+	resumed := r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionResume}).Effects.Assigned
+	for range items {
+		resumed = append(resumed, r.do(&command.Continue{}).Effects.Assigned...)
+	}
+	if len(running)+len(resumed) != items {
+		t.Errorf("%d items ran before the pause and %d after it, want %d in total", len(running), len(resumed), items)
+	}
+}

@@ -80,6 +80,8 @@ func (rd *taskReader) waitsFor(t *task) string {
 		return "runs"
 	case t.Where == match.Out:
 		return queue.WaitsForTime
+	case t.Where == match.Held:
+		return queue.WaitsForResume
 	case t.Where == match.Parked && t.By == limit.Key:
 		return queue.WaitsForKey + " " + t.extra.key
 	case t.Where == match.Parked && t.By == limit.Pool:

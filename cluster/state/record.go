@@ -110,9 +110,10 @@ type scheduleRecord struct {
 }
 
 type bufferedTickRecord struct {
-	Tick int64
-	Run  queue.ID
-	Meta []byte
+	Tick  int64
+	Run   queue.ID
+	Meta  []byte
+	After queue.ID
 }
 
 func (s *schedule) record() []byte {
@@ -122,7 +123,7 @@ func (s *schedule) record() []byte {
 		Fault: s.fault, WantsNextTick: s.wants, NextTickRun: s.asked,
 	}
 	if b := s.buffered; b != nil {
-		record.Buffered = &bufferedTickRecord{Tick: b.tick, Run: b.run, Meta: b.meta}
+		record.Buffered = &bufferedTickRecord{Tick: b.tick, Run: b.run, Meta: b.meta, After: b.after}
 	}
 	return codec.Encode(&record)
 }

@@ -97,6 +97,7 @@ type workflowRunRecord struct {
 	Pinned             []uint32 // the module version of each spec
 	Code               command.Versions
 	KeepsCode          bool
+	Scheduled          bool
 }
 
 type runSignalRecord struct {
@@ -108,7 +109,7 @@ func (r *run) workflowRecord() *workflowRunRecord {
 	w := r.workflow
 	record := &workflowRunRecord{
 		Name: w.doc.Name, Version: w.doc.Version, Backfill: w.runQueue.backfill,
-		Ticket: w.ticket, LogicalDate: w.logical, Began: w.began, Fault: w.fault, KeepsCode: w.keepsCode,
+		Ticket: w.ticket, LogicalDate: w.logical, Began: w.began, Fault: w.fault, KeepsCode: w.keepsCode, Scheduled: w.scheduled,
 		Cancelling: w.cancelPos >= 0, Reopens: r.reopens(), Passed: w.passed, Clears: listClears(w.clears),
 	}
 	for _, s := range w.signals {

@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/history"
+	"github.com/windrow-dev/windrow/queue/match"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -379,8 +380,7 @@ func (rs *runs) cancelRun(r *run) bool {
 	if r.workflow != nil {
 		rs.clearRunTimer(r)
 	}
-	rs.dirty.run(r)
-	rs.wakeRun(r)
+	rs.wakeStoppedRun(r)
 	return true
 }
 
@@ -440,8 +440,28 @@ func (rs *runs) pauseRun(r *run, pause bool) {
 	rs.wakeRun(r)
 }
 
-// passPause pauses or resumes the child runs of the next tasks, at the cost of a
-// transition. It returns false if nothing is left to do.
+// isHeldByPause reports whether a task must not start because its run is paused. The tasks of a map are
+// all in their queue from the start, so it is not enough that a paused run creates no tasks. A task that has
+// already begun continues, and so do the teardowns of a cancelled run.
+func (rt *runTable) isHeldByPause(t *task) bool {
+	r := rt.runOf(t.ref())
+	if r == nil || !r.paused || r.progress.Cancelled() {
+		return false
+	}
+	return t.ended() == 0 && t.extra.continuationOrNil() == nil
+}
+
+// wakeStoppedRun lets a run that was just cancelled take its remaining steps, even if it is paused.
+func (rs *runs) wakeStoppedRun(r *run) {
+	if r.paused {
+		r.passing = nodeTask{node: 1} // a teardown may be held
+	}
+	rs.dirty.run(r)
+	rs.wakeRun(r)
+}
+
+// passPause pauses or resumes the child runs of the next tasks, and returns held tasks to their
+// queues, at the cost of a transition. It returns false if nothing is left to do.
 func (rs *runs) passPause(r *run) bool {
 	p := &r.passing
 	if p.node == 0 {
@@ -460,8 +480,13 @@ func (rs *runs) passPause(r *run) bool {
 			*p = nodeTask{node: p.node + 1}
 			continue
 		}
-		rs.pauseChildren(rs.taskTable.byID[r.id.Plus(r.progress.Place(n)+p.index+1)], r.paused)
+		t := rs.taskTable.byID[r.id.Plus(r.progress.Place(n)+p.index+1)]
 		p.index++
+		if t != nil && t.Where == match.Held && !rs.runTable.isHeldByPause(t) {
+			rs.queues.matching.Push(&t.Item, rs.queues.flowOf(t), rs.entry.Now)
+			return true
+		}
+		rs.pauseChildren(t, r.paused)
 	}
 	return true
 }
@@ -523,7 +548,10 @@ func (rs *runs) recordOutletEvents(r *run, id queue.ID) {
 // applyFailFast stops a run at its first failed task if the workflow has
 // fail_fast.
 func (rs *runs) applyFailFast(r *run, s workflow.Action) {
-	if r.workflow == nil || !r.workflow.doc.Workflow.FailFast || s.State != queue.Failure || r.progress.Cancelled() || r.progress.Graph().Callback(s.Node) {
+	if r.workflow == nil || !r.workflow.doc.Workflow.FailFast || s.State != queue.Failure {
+		return
+	}
+	if g := r.progress.Graph(); g.Callback(s.Node) || g.AllowsFailure(s.Node) {
 		return
 	}
 	rs.breakRun(r, faultFailFast)
@@ -537,8 +565,7 @@ func (rs *runs) breakRun(r *run, fault string) {
 	r.workflow.fault = fault
 	r.progress.Abort()
 	rs.clearRunTimer(r)
-	rs.dirty.run(r)
-	rs.wakeRun(r)
+	rs.wakeStoppedRun(r)
 }
 
 // passSignals moves early signals to the inbox of their new task.

@@ -25,9 +25,9 @@ type schedules struct {
 	workflows *workflows
 
 	byName       map[workflow.ScheduleName]*schedule
-	buffered     map[queue.ID]*schedule // by the run after which the next one starts
-	nextTickRuns map[queue.ID]*schedule // by the run that computes the next tick
-	planBytes    int                    // size of all run templates, in bytes
+	buffered     map[queue.ID]map[*schedule]bool // by the run for which their ticks wait
+	nextTickRuns map[queue.ID]*schedule          // by the run that computes the next tick
+	planBytes    int                             // size of all run templates, in bytes
 }
 
 const (
@@ -49,9 +49,9 @@ type schedule struct {
 	seen     int64 // time of the last handled tick
 	heard    int64 // asset events count from this time on; 0 if the schedule waits for no assets
 	last     queue.ID
-	buffered *waitingFire // waits until the run last ends
-	wants    bool         // needs a run of NextTickRun to compute its next tick
-	asked    queue.ID     // the run that computes the next tick
+	buffered *waitingFire
+	wants    bool     // needs a run of NextTickRun to compute its next tick
+	asked    queue.ID // the run that computes the next tick
 	fired    uint64
 	skipped  uint64
 	missed   uint64
@@ -59,11 +59,12 @@ type schedule struct {
 	fault    *queue.Error // of the last start, if it failed
 }
 
-// waitingFire is a run that starts once the previous run has ended.
+// waitingFire is a run that starts once another run has ended.
 type waitingFire struct {
-	tick int64
-	run  queue.ID
-	meta []byte
+	after queue.ID // the run for which it waits
+	tick  int64
+	run   queue.ID
+	meta  []byte
 }
 
 func compareSchedules(a, b *schedule) int {
@@ -217,20 +218,16 @@ func (sc *schedules) fire(c *command.Fire) command.Result {
 
 // tick starts the run of a tick, or applies the overlap policy.
 func (sc *schedules) tick(s *schedule, c *command.Fire) command.Result {
-	alive := sc.runTable.byID[s.last]
-	switch overlap := s.doc.Attributes.Overlap; {
-	case sc.isSuspended(s):
-		sc.skip(s)
+	if sc.isSuspended(s) {
+		sc.skip(s, s.last)
 		return command.Result{}
-	case alive == nil || overlap == command.OverlapAllow:
-	case overlap == command.OverlapCancel:
-		sc.runs.cancelRun(alive)
-	case overlap == command.OverlapBuffer && s.buffered == nil:
-		s.buffered = &waitingFire{tick: c.Tick, run: c.Run, meta: slices.Clone(c.Meta)}
-		sc.buffered[s.last] = s
-		return command.Result{}
-	default:
-		sc.skip(s)
+	}
+	if other := sc.makeRoom(s); other != nil {
+		if s.doc.Attributes.Overlap == command.OverlapBuffer && s.buffered == nil {
+			sc.buffer(s, &waitingFire{after: other.id, tick: c.Tick, run: c.Run, meta: slices.Clone(c.Meta)})
+		} else {
+			sc.skip(s, other.id)
+		}
 		return command.Result{}
 	}
 	if refused := sc.beginTick(s, c.Tick, c.Run, c.Meta); refused != nil {
@@ -240,6 +237,34 @@ func (sc *schedules) tick(s *schedule, c *command.Fire) command.Result {
 	return command.Result{IDs: []queue.ID{c.Run}}
 }
 
+// makeRoom applies a schedule's overlap policy before a new run. It returns a run that keeps the new one
+// from starting, or nil. The policy counts the schedule's last run, and the runs of its workflow that
+// belong to no schedule or backfill. It cancels only the former.
+func (sc *schedules) makeRoom(s *schedule) *run {
+	overlap := s.doc.Attributes.Overlap
+	if overlap == command.OverlapAllow {
+		return nil
+	}
+	if l := sc.runQueueOf(s); l != nil && l.unscheduled.Len() > 0 {
+		return l.unscheduled.Top()
+	}
+	own := sc.runTable.byID[s.last]
+	if own != nil && overlap == command.OverlapCancel {
+		sc.runs.cancelRun(own)
+		return nil
+	}
+	return own
+}
+
+// runQueueOf returns the run queue of a schedule's workflow, or nil if the schedule runs something else.
+func (sc *schedules) runQueueOf(s *schedule) *runQueue {
+	plan, err := codec.Decode[command.NewRun](s.doc.Attributes.RunTemplate)
+	if err != nil || plan.Workflow == "" {
+		return nil
+	}
+	return sc.runTable.ownQueue(s.name.Namespace, plan.Workflow)
+}
+
 // isSuspended reports whether a schedule's namespace is stopped or its workflow is
 // paused. Its ticks are then skipped, as for a paused DAG in Airflow. They do
 // not pile up until the schedule is resumed.
@@ -247,11 +272,7 @@ func (sc *schedules) isSuspended(s *schedule) bool {
 	if sc.admission.admitStopped(s.name.Namespace, nil) != nil {
 		return true
 	}
-	plan, err := codec.Decode[command.NewRun](s.doc.Attributes.RunTemplate)
-	if err != nil || plan.Workflow == "" {
-		return false
-	}
-	l := sc.runTable.queues[runQueueName{s.name.Namespace, plan.Workflow, ""}]
+	l := sc.runQueueOf(s)
 	return l != nil && l.paused
 }
 
@@ -261,13 +282,8 @@ func (sc *schedules) fireManually(s *schedule, c *command.Fire) command.Result {
 	if refused := sc.admission.admitStopped(s.name.Namespace, nil); refused != nil {
 		return *refused
 	}
-	alive := sc.runTable.byID[s.last]
-	switch overlap := s.doc.Attributes.Overlap; {
-	case alive == nil || overlap == command.OverlapAllow:
-	case overlap == command.OverlapCancel:
-		sc.runs.cancelRun(alive)
-	default:
-		return *command.Refuse(command.CodeRunning, "overlap_refused", s.last, s.name.Name).About(s.last)
+	if other := sc.makeRoom(s); other != nil {
+		return *command.Refuse(command.CodeRunning, "overlap_refused", other.id, s.name.Name).About(other.id)
 	}
 	if refused := sc.beginTick(s, sc.entry.Now, c.Run, c.Meta); refused != nil {
 		return *refused
@@ -297,7 +313,7 @@ func (sc *schedules) beginTick(s *schedule, tick int64, id queue.ID, meta []byte
 func (sc *schedules) beginPlan(s *schedule, plan *command.NewRun, tick int64) *command.Result {
 	if plan.Workflow != "" {
 		start := &command.StartRun{Namespace: s.name.Namespace, Workflow: plan.Workflow, ID: plan.ID, LogicalDate: tick, Meta: plan.Meta}
-		_, refused := sc.workflows.enqueue(start, nil)
+		_, refused := sc.workflows.enqueue(start, runOrigin{scheduled: true})
 		return refused
 	}
 	if refused := sc.admission.admitRun(plan, true); refused != nil {
@@ -319,18 +335,27 @@ func (sc *schedules) recordStartError(s *schedule, refused *command.Result) {
 	sc.recordScheduleEvent(s, entry.EventFailed, queue.ID{}, string(refused.Code))
 }
 
-// startBufferedRun starts the run that waited for the end of another one.
+// startBufferedRun starts the runs that waited for the end of another one.
 func (sc *schedules) startBufferedRun(ended queue.ID) {
 	if s := sc.nextTickRuns[ended]; s != nil {
 		sc.scheduleChanged(s) // the leader reads the next tick from the run's result
 	}
-	s := sc.buffered[ended]
-	if s == nil {
-		return
+	for _, s := range sortedKeys(sc.buffered[ended], compareSchedules) {
+		sc.entry.Spend()
+		sc.retryBuffered(s)
 	}
+}
+
+// retryBuffered starts the buffered run of a schedule, or lets it wait for the next run that overlaps.
+func (sc *schedules) retryBuffered(s *schedule) {
 	w := s.buffered
 	sc.unbuffer(s)
 	sc.scheduleChanged(s)
+	if other := sc.makeRoom(s); other != nil {
+		w.after = other.id
+		sc.buffer(s, w)
+		return
+	}
 	if refused := sc.beginTick(s, w.tick, w.run, w.meta); refused != nil {
 		sc.recordStartError(s, refused)
 	}
@@ -338,19 +363,33 @@ func (sc *schedules) startBufferedRun(ended queue.ID) {
 
 // skipBuffered drops the buffered run and counts it as skipped.
 func (sc *schedules) skipBuffered(s *schedule) {
+	sc.skip(s, s.buffered.after)
 	sc.unbuffer(s)
-	sc.skip(s)
 }
 
-func (sc *schedules) skip(s *schedule) {
+// skip counts a tick that starts no run. cause is the run that its event names.
+func (sc *schedules) skip(s *schedule, cause queue.ID) {
 	s.skipped++
-	sc.recordScheduleEvent(s, entry.EventSkipped, s.last, "")
+	sc.recordScheduleEvent(s, entry.EventSkipped, cause, "")
+}
+
+func (sc *schedules) buffer(s *schedule, w *waitingFire) {
+	s.buffered = w
+	if sc.buffered[w.after] == nil {
+		sc.buffered[w.after] = map[*schedule]bool{}
+	}
+	sc.buffered[w.after][s] = true
 }
 
 func (sc *schedules) unbuffer(s *schedule) {
-	if s.buffered != nil {
-		s.buffered = nil
-		delete(sc.buffered, s.last)
+	if s.buffered == nil {
+		return
+	}
+	after := s.buffered.after
+	s.buffered = nil
+	delete(sc.buffered[after], s)
+	if len(sc.buffered[after]) == 0 {
+		delete(sc.buffered, after)
 	}
 }
 

@@ -218,7 +218,7 @@ func (ss *sessions) unassign(t *task) {
 func (ss *sessions) pair() {
 	for ss.entry.Budget > 0 {
 		ss.entry.Budget -= ss.queues.matching.WakeDue(ss.entry.Now, ss.entry.Budget)
-		p := ss.queues.matching.Pair(ss.entry.Now)
+		p := ss.queues.matching.Pair(ss.entry.Now, ss.isHeldByPause)
 		if p.Item == nil {
 			return
 		}
@@ -236,6 +236,8 @@ func (ss *sessions) pair() {
 		ss.assign(t, ss.byID[p.Session.ID])
 	}
 }
+
+func (ss *sessions) isHeldByPause(i *match.Item) bool { return ss.runTable.isHeldByPause(taskOf(i)) }
 
 // The settings of a worker limit its credit. Paused gives it none, and Slots is
 // an upper bound. If the worker could run more, up to Slots, the leader asks it to request

@@ -35,11 +35,14 @@ type workflowRun struct {
 	timer     int64 // when its timer fires, 0 for none
 	pos       int32 // of its timer in the heap
 	cancelPos int32 // place among the waiting runs that were cancelled, -1 for none
-	again     bool  // reopened after its end, and waiting in the run queue again
-	fault     string
-	passed    uint32            // number of the plan's deadlines that have passed
-	clears    map[uint32]uint32 // times that each node was cleared; replaced, never changed
-	signals   []signal          // signals for which no node waits yet
+	// scheduled is set if a schedule has started the run, and nobody has retried it since its end.
+	scheduled      bool
+	unscheduledPos int32 // place in runQueue.unscheduled, -1 for none
+	again          bool  // reopened after its end, and waiting in the run queue again
+	fault          string
+	passed         uint32            // number of the plan's deadlines that have passed
+	clears         map[uint32]uint32 // times that each node was cleared; replaced, never changed
+	signals        []signal          // signals for which no node waits yet
 	// listeners holds the nodes that wait for a signal, by its name.
 	listeners map[string][]*task
 }
@@ -74,7 +77,7 @@ func (ws *workflows) startRun(c *command.StartRun) command.Result {
 	if refused := ws.admission.admitStopped(c.Namespace, specs); refused != nil {
 		return *refused
 	}
-	if _, refused := ws.enqueue(c, nil); refused != nil {
+	if _, refused := ws.enqueue(c, runOrigin{}); refused != nil {
 		return *refused
 	}
 	ids := []queue.ID{c.ID}
@@ -82,8 +85,15 @@ func (ws *workflows) startRun(c *command.StartRun) command.Result {
 	return command.Result{IDs: ids}
 }
 
-// enqueue adds a new run to its run queue. parent is the code of the run that starts it, if any.
-func (ws *workflows) enqueue(c *command.StartRun, parent runCode) (*run, *command.Result) {
+// runOrigin describes what starts a run. It is empty for a request of a client.
+type runOrigin struct {
+	parent    runCode // the code of the run that starts it
+	scheduled bool
+}
+
+// enqueue adds a new run to its run queue.
+func (ws *workflows) enqueue(c *command.StartRun, origin runOrigin) (*run, *command.Result) {
+	parent := origin.parent
 	doc := ws.versionOf(c.Namespace, c.Workflow, c.Version)
 	switch {
 	case doc == nil && c.Version != 0:
@@ -105,7 +115,8 @@ func (ws *workflows) enqueue(c *command.StartRun, parent runCode) (*run, *comman
 		return nil, command.Refuse(command.CodeConflict, "run_queue_full", maxQueued, c.Workflow)
 	}
 	r := &run{id: c.ID, namespace: c.Namespace, kind: command.KindWorkflow, meta: slices.Clone(c.Meta), ttl: doc.Workflow.TTL, created: ws.entry.Now, plan: p}
-	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, ticket: ws.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1}
+	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, ticket: ws.nextJob(), logical: c.LogicalDate, pos: -1, cancelPos: -1,
+		unscheduledPos: -1, scheduled: origin.scheduled}
 	if len(c.Files) > 0 {
 		r.holds = append(r.holds, ws.blobs.RetainFiles(r.id, r.namespace, c.Files))
 	}
@@ -121,6 +132,7 @@ func (ws *workflows) enqueue(c *command.StartRun, parent runCode) (*run, *comman
 	}
 	l.queue = append(l.queue, r)
 	l.waiting++
+	ws.runTable.addUnscheduled(r)
 	ws.runTable.enterPast(r, c.Alone)
 	ws.updateRunQueue(l)
 	ws.dirty.run(r)
@@ -164,6 +176,7 @@ func (ws *workflows) workflowRunEnded(r *run, v *workflow.View) {
 	l := f.runQueue
 	v.BackfillRuns = l.limit
 	l.end(r)
+	ws.runTable.removeUnscheduled(r)
 	defer ws.updateRunQueue(l)
 	switch v.State { //nolint:exhaustive // it has ended
 	case workflow.Success:

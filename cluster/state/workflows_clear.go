@@ -238,7 +238,8 @@ func (ws *workflows) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	}
 	r := &run{id: v.ID, namespace: v.Namespace, kind: v.Kind, meta: v.Meta, ttl: doc.Workflow.TTL, keepUntil: v.RemovedAt, created: v.CreatedAt,
 		parent: v.Parent, plan: p}
-	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(ws.entry.Now, 1), pos: -1, cancelPos: -1, clears: v.Clears}
+	r.workflow = &workflowRun{doc: doc, code: code, runQueue: l, logical: v.LogicalDate, began: max(ws.entry.Now, 1), pos: -1, cancelPos: -1,
+		unscheduledPos: -1, clears: v.Clears}
 	doc.Live++
 	code.retain()
 	ws.runTable.byID[r.id] = r
@@ -268,6 +269,7 @@ func (ws *workflows) requeueReopened(r *run, limit uint32) {
 	r.workflow.again, r.workflow.began, r.workflow.ticket = true, 0, ws.nextJob()
 	l.queue = append(l.queue, r)
 	l.waiting++
+	ws.runTable.addUnscheduled(r)
 	ws.updateRunQueue(l)
 	ws.runTable.enterPastAgain(r)
 	ws.recordRunTransition(r, queue.Pending, nil)

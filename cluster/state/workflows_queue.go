@@ -36,6 +36,9 @@ type runQueue struct {
 	ofMap      bool      // it is a map queue
 	share      mapShare  // of a map queue
 	maps       mapQueues // of a workflow's own queue
+	// unscheduled holds, in a workflow's own queue, the unfinished runs that belong to no schedule or backfill.
+	// They count for the overlap policies of the workflow's schedules.
+	unscheduled heap.Heap[*run]
 }
 
 const (
@@ -47,7 +50,8 @@ const (
 
 func newRunQueue(n runQueueName) *runQueue {
 	return &runQueue{runQueueName: n, share: mapShare{pos: -1}, maps: newMapQueues(),
-		cancelled: heap.New(func(a, b *run) bool { return a.workflow.ticket < b.workflow.ticket }, func(r *run) *int32 { return &r.workflow.cancelPos })}
+		unscheduled: heap.New(func(a, b *run) bool { return a.id.Compare(b.id) < 0 }, func(r *run) *int32 { return &r.workflow.unscheduledPos }),
+		cancelled:   heap.New(func(a, b *run) bool { return a.workflow.ticket < b.workflow.ticket }, func(r *run) *int32 { return &r.workflow.cancelPos })}
 }
 
 // next returns the run that starts next, or nil.
@@ -86,6 +90,27 @@ func (rt *runTable) runQueueOf(n runQueueName) *runQueue {
 		rt.dirty.runQueues[l] = true
 	}
 	return l
+}
+
+// ownQueue returns the run queue that a workflow has besides those of its backfills and maps, or nil.
+func (rt *runTable) ownQueue(namespace, workflow string) *runQueue {
+	return rt.queues[runQueueName{namespace, workflow, ""}]
+}
+
+// addUnscheduled records an unfinished run, unless it belongs to a schedule or a backfill.
+func (rt *runTable) addUnscheduled(r *run) {
+	l := r.workflow.runQueue
+	ofBackfill := l.backfill != "" && !l.ofMap
+	if own := rt.ownQueue(l.namespace, l.workflow); own != nil && !ofBackfill && !r.workflow.scheduled {
+		own.unscheduled.Push(r)
+	}
+}
+
+// removeUnscheduled undoes addUnscheduled.
+func (rt *runTable) removeUnscheduled(r *run) {
+	if r.workflow.unscheduledPos >= 0 {
+		rt.ownQueue(r.namespace, r.workflow.runQueue.workflow).unscheduled.Remove(r)
+	}
 }
 
 // startable returns the run that a run queue may start now, or nil.
@@ -151,7 +176,7 @@ func (ws *workflows) updateRunQueue(l *runQueue) {
 // runQueueUnused reports whether a run queue can be deleted: it is empty, and
 // belongs to a backfill or to a deleted workflow.
 func (ws *workflows) runQueueUnused(l *runQueue) bool {
-	empty := len(l.running) == 0 && l.waiting == 0 && l.cancelling.order == 0
+	empty := len(l.running) == 0 && l.waiting == 0 && l.unscheduled.Len() == 0 && l.cancelling.order == 0
 	return empty && (l.backfill != "" || ws.workflowOf(l) == nil)
 }
 
@@ -296,7 +321,7 @@ func newMapQueues() mapQueues {
 
 // offerNextRun updates the workflow's queue after a change of the map queue l.
 func (ws *workflows) offerNextRun(l *runQueue) {
-	own := ws.runTable.queues[runQueueName{l.namespace, l.workflow, ""}]
+	own := ws.runTable.ownQueue(l.namespace, l.workflow)
 	if own == nil { // the workflow was deleted, so l is empty
 		return
 	}

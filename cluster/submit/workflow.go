@@ -77,7 +77,7 @@ func (s *Submitter) workflow(ctx context.Context, in scope, name string, text []
 
 func optionsOf(d *wire.WorkflowDefinition) command.WorkflowOptions {
 	o := command.WorkflowOptions{MaxRuns: uint32(d.MaxActiveRuns), MaxTasks: uint32(d.MaxActiveTasks), TTL: queue.DefaultRunTTL,
-		PauseAfter: uint32(d.PauseAfterFailures), Leaves: d.RunState != "any_failed", FailFast: d.FailFast, ShareFiles: d.ShareFiles}
+		PauseAfter: uint32(d.PauseAfterFailures), Leaves: d.RunState == "leaves", FailFast: d.FailFast, ShareFiles: d.ShareFiles}
 	sum := sha256.Sum256(d.Params)
 	o.ParamsDigest = [16]byte(sum[:])
 	for _, x := range [...]struct {
@@ -303,7 +303,17 @@ func (s *Submitter) FindWorkflow(namespace, name string, version uint32) (comman
 	case ok:
 		return d, nil
 	case version == 0:
-		return d, Refuse(wire.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", name, namespace, name)
+		return d, s.noWorkflow(namespace, name)
 	}
 	return d, Refuse(wire.CodeNotFound, "workflow %q in namespace %q has no version %d: GET /v1/workflows/%s lists its versions", name, namespace, version, name)
+}
+
+// noWorkflow returns the error for a missing workflow. Its name may be written like a task's, as MODULE.NAME.
+func (s *Submitter) noWorkflow(namespace, name string) error {
+	_, own, _ := strings.Cut(name, ".")
+	if _, ok := s.cluster.Document(command.KindWorkflow, namespace, own, 0); ok {
+		return Refuse(wire.CodeNotFound, "no workflow %q in namespace %q: use %q, because the name of a workflow does not include its module",
+			name, namespace, own)
+	}
+	return Refuse(wire.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", name, namespace, name)
 }

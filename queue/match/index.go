@@ -133,7 +133,7 @@ func (x *Index) Restore(i *Item, flow *Flow, now int64) {
 	case Ready:
 		i.flow = flow
 		x.enter(i, now)
-	case Out:
+	case Out, Held:
 	}
 }
 
@@ -188,6 +188,7 @@ func (x *Index) Remove(i *Item, now int64) {
 		l := i.Claim.Of(i.By)
 		x.unpark(i, l)
 		x.Wake(l) // it may have blocked others
+	case Held:
 	}
 	i.Where, i.By = Out, 0
 	x.changes.ItemChanged(i)

@@ -51,7 +51,7 @@ func (b *bench) push(name, ns, queueName, key string, rank int64, c *limit.Claim
 func (b *bench) drain() (order []string) {
 	for {
 		b.x.WakeDue(0, 1000)
-		p := b.x.Pair(0)
+		p := b.x.Pair(0, func(*Item) bool { return false })
 		if p.Item == nil {
 			return order
 		}

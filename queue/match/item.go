@@ -19,6 +19,7 @@ const (
 	Out    Where = iota // does not wait for a slot
 	Ready               // in its ready queue
 	Parked              // waits for the limiter By
+	Held                // set aside by Pair, until the caller pushes it again
 )
 
 // Item is a task's entry in the index. The state machine embeds one in each

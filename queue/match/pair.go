@@ -6,8 +6,8 @@ import "github.com/windrow-dev/windrow/queue/limit"
 type Pairing struct {
 	Item    *Item // nil if nothing can be paired
 	Session *Session
-	// Parked reports that a limit refused the item. It now waits for that
-	// limiter.
+	// Parked reports that the item was not assigned. It is held, or waits for
+	// the limiter that refused it.
 	Parked bool
 }
 
@@ -15,7 +15,9 @@ type Pairing struct {
 // the task's limits and increases the session's Outstanding. Classes are
 // checked in the order of their queues' names; the first with a task and a free
 // session is served.
-func (x *Index) Pair(now int64) Pairing {
+//
+// If hold reports true for the task, Pair sets it aside as Held instead.
+func (x *Index) Pair(now int64, hold func(*Item) bool) Pairing {
 	for _, c := range x.classes {
 		l := c.best()
 		if l == nil {
@@ -25,6 +27,11 @@ func (x *Index) Pair(now int64) Pairing {
 		s := c.session(i)
 		if s == nil {
 			continue
+		}
+		if hold(i) {
+			x.Remove(i, now)
+			i.Where = Held
+			return Pairing{Item: i, Parked: true}
 		}
 		return x.pair(i, s, now)
 	}

@@ -82,7 +82,7 @@ func (w *WorkflowBuilder) WaitUntil(name, when string) Step[any] {
 	return step[any](w, name, func(n *wire.WorkflowNode) { n.Wait = &wire.Wait{Until: when} })
 }
 
-// Sensor waits for a run of another workflow, a signal or an asset event,
+// Sensor waits for a run of another workflow or an asset event,
 // without using a worker slot. Use [Task.Poll] for conditions that only a task
 // can check.
 func (w *WorkflowBuilder) Sensor(name string, s wire.Sensor) Step[any] {

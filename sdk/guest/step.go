@@ -128,6 +128,11 @@ func (s Step[T]) With(options ...Option) Step[T] {
 	return s
 }
 
+// AllowFailure declares that the workflow handles a failure of the step, so that
+// it does not fail the run. Downstream steps still see the step as failed, and
+// need a [Rule] such as [AllDone] or [OneFailed] to run.
+func (s Step[T]) AllowFailure() Step[T] { s.node().as.AllowFailure = new(true); return s }
+
 // Setup marks the step as a setup, as in Airflow: it prepares something that a
 // teardown removes.
 func (s Step[T]) Setup() Step[T] { s.node().as.Setup = true; return s }
@@ -221,5 +226,16 @@ func (s Step[T]) MaxParallel(n int) Step[T] {
 		return s
 	}
 	s.node().as.Map.MaxParallel = n
+	return s
+}
+
+// SkipIfEmpty skips a map if it has no items, as in Airflow. By default, its
+// result is then an empty list.
+func (s Step[T]) SkipIfEmpty() Step[T] {
+	if s.node().as.Map == nil {
+		s.fault("SkipIfEmpty is only for maps")
+		return s
+	}
+	s.node().as.Map.SkipIfEmpty = true
 	return s
 }

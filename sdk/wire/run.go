@@ -134,7 +134,7 @@ type WorkflowTaskFields struct {
 	Runs []string `json:"runs,omitempty"`
 }
 
-// SensorWait describes a waiting sensor. Without Workflow and Asset, it checks with its task or waits for a signal.
+// SensorWait describes a waiting sensor. Without Workflow and Asset, it checks with its task.
 type SensorWait struct {
 	Workflow  string `json:"workflow,omitempty"` // it waits for a run of this workflow
 	Asset     string `json:"asset,omitempty"`    // it waits for an event of this asset

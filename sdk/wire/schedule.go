@@ -16,7 +16,7 @@ type Schedule struct {
 	NextFires []Time `json:"next_fires"`
 	LastTick  Time   `json:"last_tick,omitzero"`   // last tick that was processed, with any outcome
 	LastRun   string `json:"last_run,omitempty"`   // id of the last run that was started
-	Buffered  Time   `json:"buffered,omitzero"`    // tick that waits for the end of last_run
+	Buffered  Time   `json:"buffered,omitzero"`    // tick that waits for the end of another run
 	Fired     uint64 `json:"fired"`                // runs started by ticks or manually
 	Skipped   uint64 `json:"skipped"`              // ticks skipped because of the overlap policy
 	Missed    uint64 `json:"missed"`               // ticks missed while the cluster was down and not made up for

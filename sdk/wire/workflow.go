@@ -34,8 +34,10 @@ type WorkflowDefinition struct {
 	OnFailure  []Call `json:"on_failure,omitempty" as:"one-or-many" max:"100"`
 	OnDeadline []Call `json:"on_deadline,omitempty" as:"one-or-many" max:"100"`
 
-	RunState string `json:"run_state,omitempty" enum:"leaves,any_failed" default:"leaves"` // which failed steps make the run fail
-	FailFast bool   `json:"fail_fast,omitempty"`                                           // the first failure ends the run
+	// RunState selects which failed steps make the run fail. With "any_failed", all steps do, unless they have
+	// AllowFailure. With "leaves", only steps without downstream steps do, as in Airflow.
+	RunState string `json:"run_state,omitempty" enum:"any_failed,leaves" default:"any_failed"`
+	FailFast bool   `json:"fail_fast,omitempty"` // the first failure ends the run
 	// ShareFiles lets each step see the files that earlier steps of its run have written.
 	ShareFiles   bool   `json:"share_files,omitempty"`
 	PriorityRule string `json:"priority_rule,omitempty" enum:"absolute,downstream,upstream" default:"absolute"`
@@ -58,6 +60,7 @@ type WorkflowGroup struct {
 	Description       string   `json:"description,omitempty"`
 	After             []string `json:"after,omitempty" as:"one-or-many" max:"100000"` // steps and groups that all its steps wait for
 	TriggerRule       string   `json:"trigger_rule,omitempty"`
+	AllowFailure      *bool    `json:"allow_failure,omitempty"`
 	DependsOnPast     *bool    `json:"depends_on_past,omitempty"`
 	WaitForDownstream *bool    `json:"wait_for_downstream,omitempty"`
 	WaitForPast       *bool    `json:"wait_for_past,omitempty"`

@@ -29,6 +29,11 @@ type WorkflowNode struct {
 	Setup       bool     `json:"setup,omitempty"`
 	TeardownOf  []string `json:"teardown_of,omitempty" as:"one-or-many" max:"100000"` // names of the setup steps
 
+	// AllowFailure declares that the workflow handles a failure of this step, so
+	// that it does not fail the run. Downstream steps still see the step as
+	// failed, and need a trigger rule such as "all_done" or "one_failed" to run.
+	AllowFailure *bool `json:"allow_failure,omitempty"`
+
 	// DependsOnPast delays the step until it has succeeded or was skipped in
 	// the previous run. WaitForDownstream also waits for its direct downstream
 	// steps there. If one of them has failed, the step ends as upstream_failed.
@@ -92,6 +97,9 @@ type DynamicMap struct {
 	Do          MapBody         `json:"do" wire:"required"` // its expressions can use item and index
 	Mode        string          `json:"mode,omitempty" enum:"expand,product,zip,concat" default:"expand"`
 	MaxParallel int             `json:"max_parallel,omitempty" range:"1,1000000"` // maximum number of concurrent items; the default is no limit
+	// SkipIfEmpty skips the step if Over is empty or null, as in Airflow. By
+	// default, its result is then [].
+	SkipIfEmpty bool `json:"skip_if_empty,omitempty"`
 }
 
 func (*DynamicMap) example() string { return `{"over": "${…}", "do": {"task": "MODULE.TASK"}}` }
@@ -151,11 +159,10 @@ func (s *ShortCircuit) validate() error { return callOrAlternative(s, s.Call) }
 func (s *ShortCircuit) UnmarshalJSON(b []byte) error { return unmarshal(b, s) }
 
 // Sensor waits for a condition without using a worker slot. Exactly one of
-// Poll, Run, Event and Asset is set.
+// Poll, Run and Asset is set.
 type Sensor struct {
 	Poll  *Call     `json:"poll,omitempty" wire:"alternative"`  // ends when a result is not null, false, 0, "" or empty
 	Run   *OtherRun `json:"run,omitempty" wire:"alternative"`   // run of another workflow
-	Event string    `json:"event,omitempty" wire:"alternative"` // name of a signal
 	Asset string    `json:"asset,omitempty" wire:"alternative"` // asset whose next event ends the wait
 
 	Every    *Duration `json:"every,omitempty"`     // polling interval; the default is 1m

@@ -50,7 +50,7 @@ func workflowBody(r *rand.Rand, limit int) string {
 	if r.IntN(2) == 0 { // so that there is an approval to answer
 		nodes = append(nodes, `"ask":{"approve":{"subject":"Continue?"}}`) //nolint:makezero // all others are set
 	}
-	options := []string{"", `"max_active_runs":1,`, `"max_active_runs":3,`, `"fail_fast":true,`, `"timeout":"5s",`, `"run_state":"any_failed",`}[r.IntN(6)]
+	options := []string{"", `"max_active_runs":1,`, `"max_active_runs":3,`, `"fail_fast":true,`, `"timeout":"5s",`, `"run_state":"leaves",`}[r.IntN(6)]
 	options += []string{"", `"schedule":"@every 3s",`, `"schedule":"@daily",`}[r.IntN(3)]
 	return fmt.Sprintf(`{%s"params":{"text":{"default":"t"},"flag":{"default":true},"items":{"default":[1,2,3]}},"tasks":{%s}}`, options, strings.Join(nodes, ","))
 }

@@ -76,6 +76,7 @@ type Map struct {
 	// argument templates can also use item and index.
 	Do          json.RawMessage `json:"do"`
 	MaxParallel uint32          `json:"max_parallel,omitempty"`
+	SkipIfEmpty bool            `json:"skip_if_empty,omitempty"` // otherwise a map without items has the result []
 }
 
 // Loop repeats a call until an expression is true, at most Max times. The
@@ -95,7 +96,6 @@ type Poll struct {
 	SoftFail bool      `json:"soft_fail,omitempty"` // skip the node on a timeout, instead of failing it
 	Run      *OtherRun `json:"run,omitempty"`
 	Asset    string    `json:"asset,omitempty"`
-	Event    string    `json:"event,omitempty"`
 }
 
 // OtherRun selects a run of another workflow: the run for the same logical

@@ -17,7 +17,7 @@ type named struct {
 // combines one element of each list. It is an object if the lists have names,
 // and otherwise a list.
 func itemsOf(over []byte, mode string) ([]json.RawMessage, error) {
-	if over[0] == 'n' { // null is the result of a skipped node
+	if over[0] == 'n' { // null is the result of a skipped node, and an empty slice in Go
 		return nil, nil
 	}
 	if over[0] != '[' && over[0] != '{' {

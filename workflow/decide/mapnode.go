@@ -39,8 +39,10 @@ func (q *evaluation) mapped(m *dag.Map) (*Decision, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case len(items) == 0:
+	case len(items) == 0 && m.SkipIfEmpty:
 		return skipped("map.over is empty"), nil
+	case len(items) == 0:
+		return ended([]byte("[]")), nil
 	}
 	if w != nil {
 		return q.mapWorkflow(m, w, items)

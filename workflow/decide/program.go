@@ -62,7 +62,8 @@ func filesOfItems(lookup ArtifactLookup, path string, step *queue.Detail) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	if len(items) == 0 && step.State == queue.Success {
+	hadNoItems := string(step.Result) == "[]"
+	if len(items) == 0 && step.State == queue.Success && !hadNoItems {
 		return nil, fault(path, "does not exist, because this map was marked as successful or runs workflows: use its result")
 	}
 	digests := map[string]string{}

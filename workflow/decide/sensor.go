@@ -41,12 +41,6 @@ func (q *evaluation) poll(p *dag.Poll) (*Decision, error) {
 		return q.pollRun(p)
 	case p.Asset != "":
 		return q.pollAsset(p)
-	case p.Event != "":
-		a := q.suspend(p, 0)
-		if a.Suspend != nil {
-			a.Suspend.Open, a.Suspend.Signal = true, p.Event
-		}
-		return a, nil
 	}
 	return q.begin()
 }

@@ -65,7 +65,7 @@ func (r *reader) dynamicMap(m *wire.DynamicMap) error {
 	if over.plain != nil && over.plain[0] == '"' {
 		return wrong("over", `is a string: use an expression such as "${tasks.STEP.result}", or a list`)
 	}
-	out := &dag.Map{Over: m.Over, Mode: m.Mode, MaxParallel: uint32(m.MaxParallel)}
+	out := &dag.Map{Over: m.Over, Mode: m.Mode, MaxParallel: uint32(m.MaxParallel), SkipIfEmpty: m.SkipIfEmpty}
 	s := r.c.scope("map.do")
 	s.Mapped = true
 	switch w := m.Do.Workflow; {
@@ -152,7 +152,7 @@ func (r *reader) resultCall(c *wire.Call, field string) {
 }
 
 func (r *reader) sensor(x *wire.Sensor) error {
-	p := &dag.Poll{Every: nanos(x.Every), Timeout: nanos(x.Timeout), SoftFail: x.SoftFail, Asset: x.Asset, Event: x.Event}
+	p := &dag.Poll{Every: nanos(x.Every), Timeout: nanos(x.Timeout), SoftFail: x.SoftFail, Asset: x.Asset}
 	r.rules().Poll = p
 	switch o := x.Run; {
 	case x.Poll != nil:

@@ -53,12 +53,15 @@ func (r *reader) template(field string, value json.RawMessage) (*reference, erro
 func (r *reader) trigger() error {
 	n, s := r.n, r.s
 	rule, past, downstream, waits := n.TriggerRule, n.DependsOnPast, n.WaitForDownstream, n.WaitForPast
+	allowFailure := n.AllowFailure
 	for _, g := range r.c.inheritedDefaults(n.Group) {
 		rule = cmp.Or(rule, g.TriggerRule)
 		past = cmp.Or(past, g.DependsOnPast)
 		downstream = cmp.Or(downstream, g.WaitForDownstream)
 		waits = cmp.Or(waits, g.WaitForPast)
+		allowFailure = cmp.Or(allowFailure, g.AllowFailure)
 	}
+	s.AllowFailure = isTrue(allowFailure)
 	var err error
 	switch {
 	case s.Teardown && n.TriggerRule != "" && n.TriggerRule != workflow.SetupSuccess.String():

@@ -609,7 +609,7 @@ class RunTask(_RunTask, total=False):
 
 
 class SensorWait(TypedDict, total=False):
-    """SensorWait describes a waiting sensor. Without `workflow` and `asset`, it checks with its task or waits for a signal."""
+    """SensorWait describes a waiting sensor. Without `workflow` and `asset`, it checks with its task."""
 
     workflow: str
     """it waits for a run of this workflow"""

@@ -592,6 +592,8 @@ export interface DynamicMap {
   mode?: "expand" | "product" | "zip" | "concat";
   /** maximum number of concurrent items; the default is no limit */
   max_parallel?: number;
+  /** `skip_if_empty` skips the step if `over` is empty or null, as in Airflow. By default, its result is then []. */
+  skip_if_empty?: boolean;
 }
 
 /** Error describes why a task or an attempt failed. */
@@ -1648,7 +1650,7 @@ export interface Schedule {
   last_tick?: Time;
   /** id of the last run that was started */
   last_run?: string;
-  /** tick that waits for the end of last_run */
+  /** tick that waits for the end of another run */
   buffered?: Time;
   /** runs started by ticks or manually */
   fired: number;
@@ -1828,14 +1830,12 @@ export interface SecretsKeys {
   remaining: number;
 }
 
-/** Sensor waits for a condition without using a worker slot. Exactly one of `poll`, `run`, `event` and `asset` is set. */
+/** Sensor waits for a condition without using a worker slot. Exactly one of `poll`, `run` and `asset` is set. */
 export interface Sensor {
   /** ends when a result is not null, false, 0, "" or empty */
   poll?: Call;
   /** run of another workflow */
   run?: OtherRun;
-  /** name of a signal */
-  event?: string;
   /** asset whose next event ends the wait */
   asset?: string;
   /** polling interval; the default is 1m */
@@ -1846,7 +1846,7 @@ export interface Sensor {
   soft_fail?: boolean;
 }
 
-/** SensorWait describes a waiting sensor. Without `workflow` and `asset`, it checks with its task or waits for a signal. */
+/** SensorWait describes a waiting sensor. Without `workflow` and `asset`, it checks with its task. */
 export interface SensorWait {
   /** it waits for a run of this workflow */
   workflow?: string;
@@ -2610,8 +2610,8 @@ export interface WorkflowDefinition {
   on_success?: Call[];
   on_failure?: Call[];
   on_deadline?: Call[];
-  /** which failed steps make the run fail */
-  run_state?: "leaves" | "any_failed";
+  /** `run_state` selects which failed steps make the run fail. With "any_failed", all steps do, unless they have AllowFailure. With "leaves", only steps without downstream steps do, as in Airflow. */
+  run_state?: "any_failed" | "leaves";
   /** the first failure ends the run */
   fail_fast?: boolean;
   /** `share_files` lets each step see the files that earlier steps of its run have written. */
@@ -2638,6 +2638,7 @@ export interface WorkflowGroup {
   /** steps and groups that all its steps wait for */
   after?: string[];
   trigger_rule?: "all_success" | "all_failed" | "all_done" | "all_done_min_one_success" | "all_skipped" | "one_success" | "one_failed" | "one_done" | "none_failed" | "none_failed_min_one_success" | "none_skipped" | "always";
+  allow_failure?: boolean;
   depends_on_past?: boolean;
   wait_for_downstream?: boolean;
   wait_for_past?: boolean;
@@ -2820,6 +2821,8 @@ export interface WorkflowNode {
   setup?: boolean;
   /** names of the setup steps */
   teardown_of?: string[];
+  /** `allow_failure` declares that the workflow handles a failure of this step, so that it does not fail the run. Downstream steps still see the step as failed, and need a trigger rule such as "all_done" or "one_failed" to run. */
+  allow_failure?: boolean;
   /** `depends_on_past` delays the step until it has succeeded or was skipped in the previous run. `wait_for_downstream` also waits for its direct downstream steps there. If one of them has failed, the step ends as upstream_failed. With `wait_for_past`, it waits instead until somebody clears or marks the failed one. */
   depends_on_past?: boolean;
   wait_for_downstream?: boolean;

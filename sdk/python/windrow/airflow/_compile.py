@@ -143,6 +143,7 @@ class Workflow:
             "pause_after_failures": dag.max_consecutive_failed_dag_runs,
             "timeout": span(dag.dagrun_timeout),
             "deadline": span(self._alerts[0].interval) if self._alerts else None,
+            "run_state": "leaves",
             "fail_fast": dag.fail_fast,
             "share_files": True,
             **self._callbacks,
@@ -231,10 +232,8 @@ def _action(task: Any) -> dict[str, Any]:
         else:
             over = [expansion.length(None)] * expansion.length(None)
         do = {**call, "kwargs": {"index": "${index}", "count": "${item}"}}
-        return {
-            "map": {"over": over, "do": do, **_present({"max_parallel": task.max_active_tis_per_dagrun})},
-            **options,
-        }
+        limit = _present({"max_parallel": task.max_active_tis_per_dagrun})
+        return {"map": {"over": over, "do": do, "skip_if_empty": True, **limit}, **options}
     if _callbacks.after(task, "failed"):
         options["link_error"] = [{"task": f".{task_name(task, 'failed')}"}]
     if isinstance(task, Loop):
