@@ -160,7 +160,7 @@ func (h *HTTP) send(r *http.Request, namespace string, hidden *redact.Redactor, 
 	defer free()
 	switch {
 	case errors.Is(err, egress.ErrTooLarge), len(text) > MaxBody:
-		return nil, fmt.Errorf("the response is larger than %d KiB", MaxBody>>10)
+		return nil, fmt.Errorf("the response is larger than %d KiB: for larger ones, use an ordinary HTTP client, such as requests in Python", MaxBody>>10)
 	case errors.Is(err, connect.ErrBusy):
 		return nil, err
 	}

@@ -148,7 +148,8 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 }
 
 func tooLate(a *Attempt) string {
-	return fmt.Sprintf("the attempt exceeded its timeout of %s: raise it with the option timeout", a.timeout())
+	return fmt.Sprintf("the attempt exceeded its timeout of %s: raise it with the option timeout. "+
+		"To pause for longer, use the SDK's sleep (windrow.sleep in Python), which does not count", a.timeout())
 }
 
 func tooMuchCPU(a *Attempt) string {

@@ -3,6 +3,7 @@ package host
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,7 +39,7 @@ func TestStop_endsEveryKindOfEndlessGuest(t *testing.T) {
 		a := within(30*time.Millisecond, attempt(m, how))
 		a.MemoryLimit = DefaultMemoryLimit
 		o := run(t, h, a)
-		if o.OK || o.Error.Type != queue.ErrTimeout || o.Error.Message != "the attempt exceeded its timeout of 30ms: raise it with the option timeout" {
+		if o.OK || o.Error.Type != queue.ErrTimeout || !strings.HasPrefix(o.Error.Message, "the attempt exceeded its timeout of 30ms: raise it with the option timeout. To pause") {
 			t.Errorf("%s: %+v", how, o.Error)
 		}
 		if o.Usage.WallNanos < int64(a.Timeout) || o.Usage.CPUNanos == 0 || o.Usage.MemoryBytes == 0 {
