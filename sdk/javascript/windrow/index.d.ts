@@ -24,7 +24,7 @@ export interface Task<A extends any[] = any[], R = any> {
   /** A call that does not receive the result of the previous task. */
   si(...args: any[]): Canvas<Awaited<R>>;
   /** Starts the task from another task. */
-  delay(...args: A): Run<Awaited<R>>;
+  delay(...args: A): Result<Awaited<R>>;
   /** Runs the task for each item: in a workflow as a step, and in a task as a canvas. */
   map(items: Iterable<A[0]> | Value, options?: MapOptions): any;
   starmap(items: Iterable<any[]>): Canvas<Awaited<R>[]>;
@@ -48,7 +48,7 @@ export interface Canvas<R = any> {
   linkError(...callbacks: Canvas[]): Canvas<R>;
   set(options: SingleCallOptions & { [option: string]: unknown }): Canvas<R>;
   /** Starts a run. It starts when this attempt has succeeded or waits. */
-  delay(): Run<R>;
+  delay(): Result<R>;
 }
 
 export function chain(...canvases: Canvas[]): Canvas;
@@ -57,10 +57,12 @@ export function group<R>(...canvases: Canvas<R>[]): Canvas<R[]>;
 export function group<R>(canvases: Canvas<R>[]): Canvas<R[]>;
 export function chord<R>(header: Canvas[], body: Canvas<R>): Canvas<R>;
 
-/** A run that a task has started. */
-export interface Run<R = any> {
+/** A child run that a task has started, with its result. */
+export interface Result<R = any> {
   readonly id: string;
   readonly state: "queued" | "running" | "success" | "failed" | "cancelled" | "unknown";
+  /** Reports whether the run has ended, with success or not. */
+  ready(): boolean;
   /** Cancels the run, which can clean up. It counts as a wait. */
   revoke(): void;
   /** Sends a signal to the only task of the run, like sendSignal. */
@@ -80,7 +82,7 @@ export class TimeoutError extends TaskError {}
 /** The task was revoked. The pending waits throw it once. */
 export class Cancelled extends TaskError {}
 /** Ends the attempt, and calls the function again when all the runs have ended or the time is over. */
-export function defer(wait: { state?: unknown; after?: Duration; runs?: Run[] }): Promise<never>;
+export function defer(wait: { state?: unknown; after?: Duration; runs?: Result[] }): Promise<never>;
 /** Ends the attempt, and makes the result or failure of a canvas that of the task. */
 export function replace(canvas: Canvas): Promise<never>;
 
@@ -113,7 +115,7 @@ export const context: {
   /** The state from defer, or null. */
   readonly state: any;
   /** The runs for which defer has waited. */
-  readonly runs: Run[];
+  readonly runs: Result[];
   /** Aborts at the soft time limit, or at the deadline if there is none. */
   readonly signal: AbortSignal;
   /** The milliseconds until the soft time limit, or until the deadline if there is none. */
@@ -207,7 +209,9 @@ export type Condition = Value | string | boolean;
 export interface StepOptions extends CallOptions {
   triggerRule?:
     | "all_success" | "all_failed" | "all_done" | "all_done_min_one_success" | "all_skipped" | "one_success" | "one_failed"
-    | "one_done" | "none_failed" | "none_failed_min_one_success" | "none_skipped" | "always";
+    | "one_done" | "none_failed" | "none_failed_min_one_success" | "none_skipped";
+  /** Declares that the workflow handles a failure of the step, so that it does not fail the run. */
+  allowFailure?: boolean;
   setup?: boolean;
   teardownOf?: Step | Step[];
   dependsOnPast?: boolean;
@@ -221,17 +225,19 @@ export interface StepOptions extends CallOptions {
 /** A step of a workflow. As a value, it is the step's result, so that steps that use it run after it. */
 export interface Step extends Value {
   named(name: string): Step;
-  after(...others: (Step | Group | string)[]): Step;
+  after(...others: (Step | Group | string | (Step | Group)[])[]): Step;
   when(condition: Condition): Step;
   set(options: StepOptions): Step;
 }
 
 export interface Group {
-  after(...others: (Step | Group | string)[]): Group;
+  after(...others: (Step | Group | string | (Step | Group)[])[]): Group;
 }
 
 export interface MapOptions {
   maxParallel?: number;
+  /** Skips the step if there are no items, as in Airflow. By default, its result is then []. */
+  skipIfEmpty?: boolean;
   mode?: "product" | "zip" | "concat";
 }
 
@@ -252,7 +258,7 @@ export interface WorkflowOptions {
   onSuccess?: Task | Canvas | (Task | Canvas)[];
   onFailure?: Task | Canvas | (Task | Canvas)[];
   onDeadline?: Task | Canvas | (Task | Canvas)[];
-  runState?: "leaves" | "any_failed";
+  runState?: "any_failed" | "leaves";
   failFast?: boolean;
   priorityRule?: "absolute" | "downstream" | "upstream";
   defaults?: StepOptions;
@@ -270,7 +276,7 @@ export interface Schedule {
 export interface Workflow {
   (params?: object | Value): Step;
   /** Starts a run of the workflow from a task. */
-  delay(params?: object): Run;
+  delay(params?: object): Result;
   map(items: unknown, options?: MapOptions): Step;
 }
 
@@ -289,6 +295,8 @@ export const workflow: {
   group(name: string, options: StepOptions, define: () => void): Group;
   /** Runs the steps of a function only if a condition is true. */
   when(condition: Condition, define: () => void): void;
+  /** Declares that steps or groups can run at the same time, and returns them as a list. */
+  parallel<T extends Step | Group>(...steps: (T | T[])[]): T[];
   expr(code: string): Value;
   state(step: Step): Value;
   error(step: Step): Value;
@@ -300,7 +308,7 @@ export const workflow: {
   latestOnly(): Step;
   wait(time?: Duration | { until: string | Value }): Step;
   sensor(options: {
-    poll?: Canvas; run?: string; event?: string; asset?: string;
+    poll?: Canvas; run?: string; asset?: string;
     before?: Duration; node?: string; states?: string[];
     every?: Duration; timeout?: Duration; softFail?: boolean;
   }): Step;

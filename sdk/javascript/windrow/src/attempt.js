@@ -1,6 +1,6 @@
 // Runs one attempt of a task and reports its outcome to the host.
 import { ask, CANCELLED, FAIL, LOG, OUTPUT, REMAINING, WAIT } from "./host.js";
-import { Cancelled, Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, trace } from "./errors.js";
+import { Cancelled, Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, lineOf, trace } from "./errors.js";
 import { argumentsOf } from "./input.js";
 import { loadFiles, offerFiles } from "./files.js";
 import { Waits } from "./waits.js";
@@ -12,6 +12,7 @@ export class Attempt {
   #end; // settles the promise of the outcome
   #waits;
   #files;
+  #unstarted;
   #abort; // controls the signal of the time limit
   #isAborted = false; // by a cancellation
   #isTimedOut = false;
@@ -25,6 +26,11 @@ export class Attempt {
   /** The bytes of each file, by name. */
   get files() {
     return (this.#files ??= new Map());
+  }
+
+  /** The canvases that the task has built but not used yet, each with an error that knows its line. */
+  get unstarted() {
+    return (this.#unstarted ??= new Map());
   }
 
   get waits() {
@@ -90,7 +96,7 @@ export class Attempt {
       if (this.call.files) loadFiles(this.host, this.files);
       const result = await this.#outcome(() => task.handler(...args));
       if (this.suspension) this.#settle();
-      else if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
+      else this.#finish(result);
       if (this.call.files) offerFiles(this.host, this.files);
       return 0;
     } catch (error) {
@@ -99,6 +105,15 @@ export class Attempt {
       if (keepsState) this.host.call(WAIT, JSON.stringify({ runs: [], signals: [], after: "1ms", cancelled: true }));
       return fail(this.host, error);
     }
+  }
+
+  /** Reports the result, unless the task has built a map, a chain or another canvas and then dropped it. */
+  #finish(result) {
+    for (const place of this.#unstarted?.values() ?? []) {
+      const fix = "add .delay(), or .delay().get() to wait for its result. Build it only where you start it";
+      throw new Fatal(`${lineOf(place)}: this line builds a canvas, but the task never starts it: ${fix}`, { type: "invalid_task" });
+    }
+    if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
   }
 
   /** Returns the result of a function, or undefined when the attempt is suspended. */

@@ -1,13 +1,24 @@
 // Canvases combine tasks, with Celery's names and meaning.
 import { DefinitionError } from "./errors.js";
+import { running } from "./current.js";
 import { start } from "./run.js";
-import { toJSON } from "./value.js";
+import { droppedCanvases, isBuilding, toJSON } from "./value.js";
 import { wire } from "./wire.js";
 
 /** One or more tasks that run together as a run. */
 export class Canvas {
+  #form;
+
   constructor(form) {
-    this.form = form; // as in POST /v1/canvas
+    this.#form = form;
+    if (isBuilding()) droppedCanvases.set(this, new Error());
+    else if (!form.task) running()?.unstarted.set(this, new Error());
+  }
+  /** The canvas as in POST /v1/canvas. Whoever reads it starts the canvas, or makes it a part of another one. */
+  get form() {
+    droppedCanvases.delete(this);
+    running()?.unstarted.delete(this);
+    return this.#form;
   }
   /** Returns the canvas with callbacks that run with its result after all of it has succeeded. */
   link(...callbacks) {

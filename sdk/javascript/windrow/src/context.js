@@ -1,7 +1,7 @@
 // What a running task can know and report.
 import { ask, KEEP, KEPT, PROGRESS, REMAINING } from "./host.js";
 import { current } from "./current.js";
-import { Run } from "./run.js";
+import { Result } from "./run.js";
 
 /** The current attempt at a task. */
 export const context = {
@@ -76,7 +76,7 @@ export const context = {
   },
   /** The runs for which defer has waited, in the same order. */
   get runs() {
-    return (current().call.resume?.runs ?? []).map((run) => new Run({ ...run, knownAt: 0 }));
+    return (current().call.resume?.runs ?? []).map((run) => new Result({ ...run, knownAt: 0 }));
   },
   /** A signal that aborts at the soft time limit, or at the deadline if there is none. */
   get signal() {

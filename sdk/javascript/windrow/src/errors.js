@@ -107,3 +107,10 @@ export function trace(error, depth = 0) {
   for (const inner of error.errors ?? []) if (depth < 5) lines.push("With: " + trace(inner, depth + 1));
   return lines.join("\n");
 }
+
+/** Returns the file and line of the user's code that is nearest to an error, such as "tasks.js:12". */
+export function lineOf(error) {
+  const frames = String(error.stack ?? "").split("\n").filter((line) => /^\s+at /.test(line));
+  const own = frames.find((line) => /:\d+/.test(line) && !/\/windrow\/(src|sandbox)\/|node:internal/.test(line));
+  return own?.match(/([^\s(]+?:\d+)(:\d+)?\)?$/)?.[1].replace(/^\/app\/|^file:\/\//, "") ?? "its function";
+}

@@ -9,8 +9,8 @@ const limit = (timeout) => (timeout === undefined ? Infinity : milliseconds(dura
 
 const hasOnly = (options, ...names) => typeof options === "object" && Object.keys(options).every((name) => names.includes(name));
 
-/** A run that a task has started. */
-export class Run {
+/** A child run that a task has started, with its result. */
+export class Result {
   #known; // as the host has reported it
 
   constructor(known) {
@@ -22,6 +22,10 @@ export class Run {
     const { waits } = current(), run = this.#known;
     if (!ended(run) && run.knownAt !== waits.count) waits.ask([run], [], 0);
     return run.state;
+  }
+  /** Reports whether the run has ended, with success or not. */
+  ready() {
+    return ended({ state: this.state });
   }
   /** Returns the result of the run, and waits for it without a worker slot. */
   get(options = {}) {
@@ -52,7 +56,7 @@ export function sendSignal(id, name, content = null) {
 /** Starts a run. */
 export function start(canvas) {
   const { host, waits } = current();
-  return new Run({ id: ask(host, SPAWN, JSON.stringify(canvas)), state: "queued", knownAt: waits.count });
+  return new Result({ id: ask(host, SPAWN, JSON.stringify(canvas)), state: "queued", knownAt: waits.count });
 }
 
 /** Waits without a worker slot, for a duration or until a Date. */

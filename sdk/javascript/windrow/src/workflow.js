@@ -1,7 +1,7 @@
 // Workflows: graphs of tasks, written as functions.
-import { addStep, build, group, places, when } from "./step.js";
+import { addSides, addStep, build, checkTriggerRule, group, places, sideBySide, when } from "./step.js";
 import { Canvas, formOf } from "./canvas.js";
-import { condition, isValue, template, value } from "./value.js";
+import { condition, isConstant, isValue, template, value } from "./value.js";
 import { DefinitionError } from "./errors.js";
 import { start as startRun } from "./run.js";
 import { timing } from "./schedule.js";
@@ -24,6 +24,7 @@ export function workflow(name, options, add) {
 
 function define(name, { onSuccess, onFailure, onDeadline, ...options }, add) {
   try {
+    checkTriggerRule(options.defaults ?? {});
     const callbacks = Object.entries({ on_success: onSuccess, on_failure: onFailure, on_deadline: onDeadline });
     return {
       name,
@@ -63,13 +64,17 @@ export const each = (name, run, over, options = {}) => addStep(name, { map: { ..
 const chosen = (of, key) => (of instanceof Canvas ? callOf(of) : { [key]: condition(of) });
 const chooser = (fields, name) => (fields.task ? nameOf(fields) : name);
 
-function choose(fields, steps) {
+function choose(fields, sides) {
   const step = addStep(chooser(fields, "branch"), { branch: fields });
-  for (const other of steps) other.after(step);
+  addSides(step, sides);
   return step;
 }
 
-const listed = (steps) => (Array.isArray(steps) && !isValue(steps) ? steps : [steps]);
+/** Returns the default of an approval or a signal, which a node does not evaluate. */
+function constant(fallback) {
+  if (isConstant(template(fallback))) return fallback;
+  throw new DefinitionError("default must be a constant: use null for this part, and replace it in the next task");
+}
 
 Object.assign(workflow, {
   /** In a map: the item, and its position from 0. */
@@ -84,6 +89,11 @@ Object.assign(workflow, {
   external: child,
   group,
   when,
+  /** Declares that steps or groups can run at the same time, and returns them as a list. */
+  parallel(...steps) {
+    sideBySide(steps);
+    return steps.flatMap((part) => (Array.isArray(part) ? part : [part]));
+  },
   /** Returns the value of an expression, which is a text that can contain other values. */
   expr: (text) => value(`(${condition(text)})`),
   state: (step) => value(`tasks${places(step)[0]}.state`),
@@ -92,7 +102,7 @@ Object.assign(workflow, {
   loop: (run, { until, ...options }) => addStep(nameOf(callOf(run)), { loop: { do: callOf(run), until: condition(until), ...wire(options) } }),
   branch(of, then = [], otherwise = []) {
     const [yes, no] = [then, otherwise].map((steps) => JSON.stringify(places(steps)));
-    return choose({ choose: `${condition(of)} ? ${yes} : ${no}` }, [...listed(then), ...listed(otherwise)]);
+    return choose({ choose: `${condition(of)} ? ${yes} : ${no}` }, [then, otherwise]);
   },
   choose: (run, ...steps) => choose(chosen(run, "choose"), steps),
   shortCircuit(of, options = {}) {
@@ -104,13 +114,13 @@ Object.assign(workflow, {
     const until = time !== null && typeof time === "object" && !isValue(time) ? time.until : undefined;
     return addStep("wait", { wait: until !== undefined ? { until: template(until) } : wire({ for: time ?? "0s" }) });
   },
-  sensor({ poll, run, event, asset, before, node, states, ...options }) {
+  sensor({ poll, run, asset, before, node, states, ...options }) {
     const other = run && { workflow: run, ...wire(given({ before, states })), ...(node && { node: places(node)[0] }) };
-    const fields = given({ poll: poll && callOf(poll), run: other, event, asset });
-    return addStep(poll ? nameOf(fields.poll) : (run ?? event ?? asset), { sensor: { ...fields, ...wire(options) } });
+    const fields = given({ poll: poll && callOf(poll), run: other, asset });
+    return addStep(poll ? nameOf(fields.poll) : (run ?? asset), { sensor: { ...fields, ...wire(options) } });
   },
   approve: (subject, { default: fallback, ...options } = {}) =>
-    addStep("approve", { approve: { subject: template(subject), ...wire(options), ...given({ default: template(fallback) }) } }),
+    addStep("approve", { approve: { subject: template(subject), ...wire(options), ...given({ default: constant(fallback) }) } }),
   signal: (name, { default: fallback, ...options } = {}) =>
-    addStep(name, { signal: { name, ...wire(options), ...given({ default: template(fallback) }) } }),
+    addStep(name, { signal: { name, ...wire(options), ...given({ default: constant(fallback) }) } }),
 });
