@@ -51,8 +51,10 @@ def steps(email: str, day: timedelta) -> None:
     reminder.named("reminder").when(first == "timeout")
     second = workflow.signal("link", timeout=2 * day, default="timeout").named("other_days").after(reminder)
 
-    activate(email).when((first == "opened") | (second == "opened")).set(trigger_rule="none_failed")
-    delete_account(email).when(second == "timeout")
+    workflow.parallel(
+        activate(email).when((first == "opened") | (second == "opened")).set(trigger_rule="none_failed"),
+        delete_account(email).when(second == "timeout"),
+    )
 
 
 @workflow(defaults={"retry": 10, "backoff": "10s"})

@@ -42,7 +42,7 @@ def nightly():
     """Loads the orders of the day before."""
     day = workflow.run.data_interval_start.strftime("%Y-%m-%d")
     table = sql(connection="warehouse", query=TABLE).named("table")
-    loaded = load.map(fetch(day), max_parallel=4).after(table)
+    loaded = load.map(fetch(day).after(table), max_parallel=4)
     totals = sql(connection="warehouse", query=REPORT, parameters={"day": day}).named("totals").after(loaded)
     mail(
         connection="mail",

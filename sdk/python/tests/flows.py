@@ -1,4 +1,4 @@
-"""Workflows that must end in windrow.testing as on a node. testdata/flows.json has the outcomes, and a Go test checks them, too."""
+"""Workflows that must end alike in windrow.testing and in the sandbox. testdata/flows.json has the outcomes, and a Go test checks them, too."""
 
 import dataclasses
 import datetime
@@ -42,7 +42,7 @@ def operators(n: int = -7, at: datetime.datetime = datetime.datetime.fromisoform
     times = [at > date, at == date, f"{(date - datetime.timedelta(days=30)).astimezone('America/New_York'):%d %H}"]
     text = f"{n} {n / 7} {n < 0} {row.yes} {row.none} {row.text} {row.text.size()} {workflow.expr('1 + 1')} {workflow.run.workflow}"
     failed = [same(row.text + row.text).named("sum"), same(row.text == 0).named("equal"), same(n / (n + 7) > 1).named("zero")]
-    same([*numbers, *times, text]).named("all").after(failed).set(trigger_rule="all_done")
+    same([*numbers, *times, text]).named("all").after([step.set(allow_failure=True) for step in failed]).set(trigger_rule="all_done")
 
 
 @workflow
@@ -55,12 +55,50 @@ def python(nobody: str | None = None, names: dict[int, str] = {-1: "a"}, at: dat
 
 @workflow
 def maps():
-    some = ratio.map(same([1, 0, 3]))
-    same([some, workflow.state(some), workflow.error(some).type]).set(trigger_rule="all_done")
-    workflow.map(same.s([workflow.index, workflow.item]), {"a": [1, 2], "b": ["x", "y"]}, mode="product").named("grid")
-    workflow.map(same.s(), [[1, 2], [3]], mode="zip").named("pairs")
-    same(same.map([]).named("empty")).named("after_empty")
-    values.map([{"n": 1}, {"name": "Bo"}])
+    some = ratio.map(same([1, 0, 3])).set(allow_failure=True)
+    workflow.parallel(
+        same([some, workflow.state(some), workflow.error(some).type]).set(trigger_rule="all_done"),
+        workflow.map(same.s([workflow.index, workflow.item]), {"a": [1, 2], "b": ["x", "y"]}, mode="product").named("grid"),
+        workflow.map(same.s(), [[1, 2], [3]], mode="zip").named("pairs"),
+        same(same.map([], skip_if_empty=True).named("empty")).named("after_empty"),
+        values.map([{"n": 1}, {"name": "Bo"}]),
+    )
+
+
+@task
+def sum_of(first: list[int], second: list[int]) -> int:
+    return sum(first) + sum(second)
+
+
+@workflow
+def empty_source():
+    sum_of(double.map(same([1, 2])), double.map(same([])))
+
+
+@workflow
+def cleanup_after_failure():
+    same().after(ratio(0)).set(trigger_rule="all_done")
+
+
+@workflow(run_state="leaves")
+def cleanup_as_in_airflow():
+    same().after(ratio(0)).set(trigger_rule="all_done")
+
+
+@workflow
+def failed_teardown():
+    ratio(0).set(teardown_of=same().set(setup=True))
+
+
+@workflow(fail_fast=True)
+def fallback():
+    first = ratio(0).set(allow_failure=True)
+    same(1).after(first).set(trigger_rule="one_failed")
+
+
+@workflow
+def blocked_by_allowed_failure():
+    same(ratio(0).set(allow_failure=True))
 
 
 @workflow
@@ -68,33 +106,35 @@ def choices():
     n = workflow.loop(double.s(workflow.result), until=workflow.result > 10, max=9)
     large, small = same("large").named("large"), same("small").named("small")
     workflow.branch((n > 10) & ~(n == 3), large, small)
-    same([large, small]).named("join").set(trigger_rule="none_failed")
-    same(1).named("never").when(n < 0)
-    workflow.short_circuit(n == 0) >> same(2).named("cut") >> same(3).named("cut_too").set(trigger_rule="all_done")
-    workflow.choose(same.s("x"), same(4).named("x"), same(5).named("y")).named("pick")
+    join = same([large, small]).named("join").set(trigger_rule="none_failed")
+    never = same(1).named("never").when(n < 0)
+    cut = workflow.short_circuit(n == 0) >> same(2).named("cut") >> same(3).named("cut_too").set(trigger_rule="all_done")
+    x, y = same(4).named("x"), same(5).named("y")
+    workflow.choose(same.s("x"), x, y).named("pick")
+    workflow.parallel(join, never, cut, x, y)
 
 
 @workflow(on_failure=same.s())
 def rules():
     good, bad, skipped = same(1).named("good"), ratio(0).named("bad"), skip()
-    blocked = same(bad).named("blocked")
+    blocked, last = same(bad).named("blocked"), []
     for rule in ("all_success", "all_failed", "all_done", "all_done_min_one_success", "all_skipped", "one_success", "one_failed",
                  "one_done", "none_failed", "none_failed_min_one_success", "none_skipped"):  # fmt: skip
         for i, upstream in enumerate(([good, bad], [good, skipped], [blocked], [skipped])):
-            workflow.wait().named(f"{rule}_{i}").after(*upstream).set(trigger_rule=rule)
-    same(good.missing).named("invalid")
-    workflow.loop(double.s(1), until="false", max=2)
+            last.append(workflow.wait().named(f"{rule}_{i}").after(*upstream).set(trigger_rule=rule))
+    last += [same(good.missing).named("invalid"), workflow.loop(double.s(1), until="false", max=2)]
+    workflow.parallel(last)
 
 
 @workflow
 def groups():
     with workflow.group("first") as first:
-        ratio(0) >> same(1).named("rescue").set(trigger_rule="all_done")
+        ratio(0).set(allow_failure=True) >> same(1).named("rescue").set(trigger_rule="all_done")
     with workflow.group("second", trigger_rule="none_failed") as second:
         skip() >> same(2).named("last")
     first >> second
-    workflow.sensor(same.s(0), every="10ms", timeout="20ms", soft_fail=True).named("absent").after(second)
-    workflow.sensor(same.s("file")).named("present")
+    absent = workflow.sensor(same.s(0), every="10ms", timeout="20ms", soft_fail=True).named("absent").after(second)
+    workflow.parallel(absent, workflow.sensor(same.s("file")).named("present"))
 
 
 @task
@@ -107,9 +147,11 @@ def pair(n: int) -> tuple[Decimal, list[int]]:
 @workflow(on_success=ratio.si(2))
 def money(limit: Decimal = Decimal("10.00"), rate: float = 2.675, n: int = 3):
     total, nothing = pair(1)
-    workflow.branch(nothing, same(1).named("some"), same(0).named("none"))
+    some, none = same(1).named("some"), same(0).named("none")
+    workflow.branch(nothing, some, none)
     text = f"{total:.2f} {limit:.1f} {rate:.2f} {n:.1f} {workflow.run.logical_date.date().isoformat()}"
-    same([total < limit, limit == 10, total >= 2.5, total != Decimal("2.6750"), text, pair.map([0])]).when(n)
+    last = same([total < limit, limit == 10, total >= 2.5, total != Decimal("2.6750"), text, pair.map([0])]).when(n)
+    workflow.parallel(some, none, last)
 
 
 @task(priority=8)

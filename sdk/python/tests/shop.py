@@ -70,7 +70,7 @@ def shop(day: datetime.date | None = None, limit: int = 1000):
     mail("ann", total).when(answer.approved & (total.rows > 0)).set(queue="mail", priority=9)
 
 
-@workflow(schedule={"assets": ["sales"]}, name="all-kinds", tags=["test"], timeout="2h", run_state="any_failed")
+@workflow(schedule={"assets": ["sales"]}, name="all-kinds", tags=["test"], timeout="2h", run_state="leaves")
 def all_kinds(region: str = "eu", options: dict | None = None):
     file = workflow.sensor(exists.s(f"{region}/a.csv"), every="30s", timeout="2h", soft_fail=True)
     sales = workflow.sensor(run=shop, before="24h")
@@ -91,16 +91,18 @@ def all_kinds(region: str = "eu", options: dict | None = None):
         )
     large, small = report([1, 2], "costs ${5}").named("large"), report(grid).named("small")
     workflow.branch(best.loss > 0.5, large, small)
-    chosen = workflow.choose(which.s(best.loss), exists("x").named("x"), exists("y").named("y"))
-    (
-        workflow.short_circuit(workflow.vars.limits.rows >= 10)
+    x, y = exists("x").named("x"), exists("y").named("y")
+    chosen = workflow.choose(which.s(best.loss), x, y)
+    last = [
+        workflow.short_circuit(workflow.vars.limits.rows >= 10).after(best)
         >> workflow.latest_only()
-        >> alarm({"state": workflow.state(chosen)})
-    )
-    shop(limit=5).set(trigger_rule="none_failed").after(large)
-    shop.map([{"limit": 1}, {"limit": 2}], max_parallel=1)
-    workflow.external("sales")(region=region)
-    workflow.short_circuit(exists.s("z"), direct=True)
+        >> alarm({"state": workflow.state(chosen)}),
+        shop(limit=5).set(trigger_rule="none_failed", allow_failure=True).after(large),
+        shop.map([{"limit": 1}, {"limit": 2}], max_parallel=1, skip_if_empty=True),
+        workflow.external("sales")(region=region),
+        workflow.short_circuit(exists.s("z"), direct=True),
+    ]
+    workflow.parallel(file, sales, end, small, x, y, last)
 
 
 schedule("nightly", "@daily", report.s([1, 2], title="all"), timezone="Europe/Berlin")

@@ -3,6 +3,7 @@
 import dataclasses
 import unittest
 
+from windrow import Result, Task
 from windrow import RunError, TaskError, chain, chord, context, defer, group, replace, sleep, task, testing, wait_any, wait_for
 
 
@@ -72,8 +73,8 @@ def canvases() -> list:
 @task
 def as_in_celery() -> list:
     return [
-        chord(add.s(i, i) for i in range(3))(tsum.s()).get(),
-        group(add.s(i, i) for i in range(3))().get(),
+        chord((add.s(i, i) for i in range(3)), tsum.s()).delay().get(),
+        group(add.s(i, i) for i in range(3)).delay().get(),
         add.apply_async((1, 2), link=square.s()).get(),
     ]
 
@@ -198,6 +199,25 @@ class Children(unittest.TestCase):
 
     def test_in_coroutines(self):
         self.assertEqual(testing.run(gathers).result, [2, 4])
+
+    def test_misplaced_await_names_the_fix(self):
+        import asyncio
+
+        async def sleeps():
+            await sleep("1s")
+
+        async def gathers_results():
+            await asyncio.gather(add.delay(1, 1).get(), add.delay(2, 2).get())
+
+        self.assertIn("remove await", testing.run(Task(sleeps, {})).error.message)
+        self.assertIn("without get()", testing.run(Task(gathers_results, {})).error.message)
+
+    def test_result_has_the_same_methods_as_in_a_program(self):
+        def looks():
+            result = add.delay(1, 1)
+            return [type(result) is Result, result.ready(), result.get(), result.ready(), result.successful()]
+
+        self.assertEqual(testing.run(Task(looks, {})).result, [True, False, 2, True, True])
 
     def test_signal_after_reminders(self):
         outcome = testing.Node(signals=[("150h", "paid", None)]).run(fulfil)

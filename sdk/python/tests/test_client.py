@@ -14,7 +14,8 @@ from tests import shop
 from windrow import RunError, chain, external, send_signal
 from windrow._schema import _form
 from windrow._tasks import _client
-from windrow._tasks._client import APIError, Result
+from windrow._tasks._client import APIError
+from windrow._tasks._result import Result
 
 
 class Server(http.server.BaseHTTPRequestHandler):

@@ -3,6 +3,7 @@
 import contextlib
 import importlib.util
 import io
+import os
 import pathlib
 import re
 import sys
@@ -29,7 +30,8 @@ class Docs(unittest.TestCase):
             exec(compile(block, f"{PAGE}#{i}", "exec"), vars(module))
             modules.update({name: getattr(module, name) for name in vars(module) if not name.startswith("_")})
             for name, value in list(vars(module).items()):
-                if name.startswith("test_"):
+                needs_node = "@workflow" in block
+                if name.startswith("test_") and (os.environ.get("WINDROWD") or not needs_node):
                     with contextlib.redirect_stdout(io.StringIO()):
                         value()
         self.assertEqual(testing.run(modules["greet"], "Ada").result, "Hello, Ada!")

@@ -12,6 +12,8 @@ import urllib.parse
 from windrow import DefinitionError, task, testing, workflow
 from windrow._tasks._workflow import Workflow
 
+from .node import needs_node
+
 
 class Spot(typing.NamedTuple):
     x: int
@@ -49,6 +51,7 @@ def matched(r):
 
 
 class Guard(unittest.TestCase):
+    @needs_node
     def test_same_as_python(self):
         for function in (
             lambda r: [r.note is None, None is not r.note, r.yes is True, r.yes is not False, r is r],
@@ -63,7 +66,7 @@ class Guard(unittest.TestCase):
     def test_refusals_name_the_line_and_the_fix(self):
         for function, message in (
             (lambda r: 1 if r.note is None else 2, r"step.when\(x is None\)"),
-            (lambda r: str(r.n).zfill(4), "zfill to it: do this in a task"),
+            (lambda r: str(r.n).zfill(4), "apply zfill .* in a task, or write a durable function"),
             (lambda r: pathlib.Path(f"/in/{r.n}").suffix, "suffix"),
             (lambda r: len(f"{r.n}"), "len"),
             (lambda r: f"{r.n}"[1:3], "in a task"),
@@ -73,6 +76,12 @@ class Guard(unittest.TestCase):
             (lambda r: urllib.parse.quote(f"{r.n}"), "quote"),
             (lambda r: json.dumps({"n": f"{r.n}"}), "dumps"),
             (lambda r: isinstance(r.n, int), "isinstance"),
+            (lambda r: range(1, r.n + 1), "as an integer.* in a task, or write a durable function"),
+            (lambda r: r.n << 1, "in a task"),
+            (lambda r: id(r.n), "apply id"),
+            (lambda r: text_of(r).result(), "stands for its result"),
+            (lambda r: workflow.external("other")().result(), "stands for its result"),
+            (lambda r: workflow.vars.rows.distinct(), r"apply \.distinct"),
             (lambda r: r.nmaes, "Row has no field nmaes: use one of n, yes"),
             (lambda r: f"{r.day:%z}", "offset"),
             (lambda r: workflow.run.logical_date.astimezone("UTC").hour, "strftime"),
@@ -84,6 +93,7 @@ class Guard(unittest.TestCase):
             using(matched).describe()
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic_core"), "needs pydantic")
+    @needs_node
     def test_fields_of_a_model(self):
         import pydantic
 

@@ -105,7 +105,7 @@ class Guest(unittest.TestCase):
             "out = [results, _guest.describe(), json.loads(calls[-1][1])]",
         )
         self.assertEqual(out[:2], [[0, 0], 1])
-        self.assertRegex(out[2]["message"], r"^workflow flow: .*job\.py:7: this value is known only during the run")
+        self.assertRegex(out[2]["message"], r"^workflow flow: .*job\.py:7: a workflow cannot use this value with if")
 
     def test_exit_is_a_failure(self):
         out = guest(

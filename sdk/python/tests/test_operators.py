@@ -15,7 +15,8 @@ from windrow import DefinitionError, task, testing, workflow
 from windrow._schema import _json
 from windrow._tasks import _steps, _values
 from windrow._tasks._workflow import Workflow
-from windrow.testing import _expression
+
+from .node import needs_node
 
 
 class Color(enum.Enum):
@@ -44,52 +45,79 @@ BINARY = [getattr(operator, name) for name in "eq ne lt ge add sub mul truediv f
 UNARY = [operator.neg, abs, str, repr, "{:>5}".format, lambda x: x[-1], lambda x: x[1:], lambda x: x in {7}, lambda x: x.split(",", 1)]
 
 
-def translated(function, values, hints):
-    """Returns a list with the result in a workflow, which is empty after an error. A value without a hint is a constant."""
-    arguments = [_values.Value(f"params[{i}]", hint=hint) if hint else values[i] for i, hint in enumerate(hints)]
+@task
+def same(value: typing.Any):
+    return value
+
+
+def translated(function, values, hints, path):
+    """Returns the expression for a case whose values are at a path, or None if it is refused. A value without a hint is a constant."""
+    arguments = [_values.Value(f"{path}[{i}]", hint=hint) if hint else values[i] for i, hint in enumerate(hints)]
     _values.builder = _steps.Builder("UTC")
     try:
-        tree = _expression.parse_template(_values.template(function(*arguments)))
-        return [_expression.evaluate(tree, {"params": _json.decoded(values)})]
-    except (DefinitionError, _expression.Invalid):
-        return []
+        return _values.Value(_values.literal(function(*arguments)))
+    except DefinitionError:
+        return None
     finally:
         _values.builder = None
 
 
 class Operators(unittest.TestCase):
-    def check(self, function, values, hints):
-        got = translated(function, values, hints)
-        if got and function not in (operator.and_, operator.or_):  # they need only one side
-            self.assertEqual(repr(got[0]), repr(_json.decoded(function(*values))), (function, values, hints))
-        return len(got)
+    def check(self, cases):
+        """Evaluates cases, each a function with its values and their hints, on a node. It returns those that have a result."""
+        rows = list({repr(values): values for _, values, _ in cases}.values())
+        places = {repr(values): i for i, values in enumerate(rows)}
+        expressions = {f"case{i}": translated(*case, f"params.rows[{places[repr(case[1])]}]") for i, case in enumerate(cases)}
+        accepted = {name: value for name, value in expressions.items() if value is not None}
 
+        def evaluate(rows: list):
+            workflow.parallel([same(value).named(name) for name, value in accepted.items()])
+
+        steps = testing.run(Workflow(evaluate, {}), rows).steps
+        computed = []
+        for i, (function, values, hints) in enumerate(cases):
+            step = steps.get(f"case{i}")
+            if step and step.state == "success":
+                computed.append(cases[i])
+                if function not in (operator.and_, operator.or_):  # they need only one side
+                    self.assertEqual(repr(step.result), repr(_json.decoded(function(*values))), (function, values, hints))
+            elif step:
+                self.assertEqual(step.error["type"], "expression_error")
+        return computed
+
+    @needs_node
     def test_with_hints(self):
-        values, computed = JSON + DECIMALS + OTHERS, 0
-        for a in values:
-            computed += sum(self.check(function, [a], [type(a)]) for function in UNARY)
-            for function, b in itertools.product(BINARY, values):
-                computed += self.check(function, [a, b], [type(a), type(b)]) + self.check(function, [a, b], [type(a), None])
-        self.assertGreater(computed, 400)
+        values = JSON + DECIMALS + OTHERS
+        cases = [(function, [a], [type(a)]) for function, a in itertools.product(UNARY, values)]
+        for function, a, b in itertools.product(BINARY, values, values):
+            cases += [(function, [a, b], [type(a), type(b)]), (function, [a, b], [type(a), None])]
+        self.assertGreater(len(self.check(cases)), 400)
 
+    @needs_node
     def test_without_hints(self):
+        cases = [(str, [a], [typing.Any]) for a in JSON + DECIMALS]
         for function, a, b in itertools.product(BINARY[:-1], JSON + DECIMALS, JSON + DECIMALS):
-            self.check(function, [a, b], [typing.Any, typing.Any])
+            cases.append((function, [a, b], [typing.Any, typing.Any]))
             if not isinstance(b, str):  # nothing tells a Decimal from its text
-                self.check(function, [a, b], [typing.Any, None])
-        for a in JSON + DECIMALS:
-            self.check(str, [a], [typing.Any])
+                cases.append((function, [a, b], [typing.Any, None]))
+        self.check(cases)
 
+    @needs_node
     def test_decimals_near_a_tie(self):
-        usual = [Decimal(n).scaleb(-3) for n in range(-1005, 1010, 67)] + [Decimal(1) / 3, Decimal("0E-8"), Decimal("2.665")]
-        for a in (*usual, Decimal("0.12500000000000000001"), Decimal("999999999999999"), Decimal("1E+30")):
-            computed = self.check("{:.2f}".format, [a], [Decimal]) + self.check(operator.gt, [a, Decimal("0.125")], [Decimal, None])
-            self.assertTrue(computed == 2 or a not in usual, a)
+        def cases(numbers):
+            formatted = [("{:.2f}".format, [a], [Decimal]) for a in numbers]
+            return formatted + [(operator.gt, [a, Decimal("0.125")], [Decimal, None]) for a in numbers]
 
+        usual = [Decimal(n).scaleb(-3) for n in range(-1005, 1010, 67)] + [Decimal(1) / 3, Decimal("0E-8"), Decimal("2.665")]
+        self.assertEqual(len(self.check(cases(usual))), 2 * len(usual))
+        self.check(cases([Decimal("0.12500000000000000001"), Decimal("999999999999999"), Decimal("1E+30")]))
+
+    @needs_node
     def test_thousands_and_dollars(self):
         numbers = [0, -100, 1234567, -999.999, 12.34567, 1e22, Decimal("1234567.895"), Decimal("-0.001")]
-        for form, a in itertools.product(("${:,.2f}", "{:,.0f}$", "$${{a}} $${:,.5f}"), numbers):
-            self.assertTrue(self.check(form.format, [a], [type(a)]), (form, a))
+        forms = ("${:,.2f}", "{:,.0f}$", "$${{a}} $${:,.5f}")
+        cases = [(form.format, [a], [type(a)]) for form, a in itertools.product(forms, numbers)]
+        self.assertEqual(self.check(cases), cases)
 
     def test_a_decimal_has_the_digits_of_a_number(self):
         for digits in ("19.90", "1.123456789012345678", "12345678901234567.89"):
@@ -98,7 +126,7 @@ class Operators(unittest.TestCase):
 
     def test_refusals_name_the_line_and_the_fix(self):
         for function, message in (
-            (lambda: bill().totals[0] - 100, "cannot apply - to Decimal and int: do this in a task"),
+            (lambda: bill().totals[0] - 100, "cannot apply - to Decimal and int.* in a task"),
             (lambda: amount.map([1])[0] + 1, r"cannot apply \+ to Decimal"),
             (lambda: workflow.short_circuit(amount(0)), "cannot apply a condition to Decimal"),
             (lambda: workflow.approve(f"{bill()}"), "other values in a task"),

@@ -7,24 +7,24 @@ import importlib.util
 import io
 import json
 import pathlib
-import re
 import unittest
 from unittest import mock
 
-from windrow import InvalidArguments, Task, _replay, http, testing, workflow
+from windrow import InvalidArguments, Task, _replay, context, http, testing, workflow
 from windrow._schema import _options
 from windrow._tasks import _hints, _task
-from windrow._tasks._workflow import workflows
-from windrow.testing import _expression
+from windrow._tasks._workflow import Workflow, workflows
+from windrow.testing import _server
 
 from . import flows, shop
+from .node import needs_node
 
 HERE = pathlib.Path(__file__).parent
-PAGE = HERE / "../../../docs/expressions.md"
 
 
+@needs_node
 class Workflows(unittest.TestCase):
-    def test_end_as_on_a_node(self):
+    def test_end_as_in_the_sandbox(self):
         for name, want in json.loads((HERE / "../testdata/flows.json").read_text()).items():
             with self.subTest(name):
                 run = testing.Node(logical_date=datetime.date(2026, 3, 1)).run(getattr(flows, name))
@@ -38,7 +38,7 @@ class Workflows(unittest.TestCase):
         run = testing.Node(steps=steps, tasks={"mail.send": lambda *args: sent.append(args)}).run(shop.shop, limit=3)
         self.assertEqual((run.steps["price"].result, sent), ([0, 1, 2], [("ann", steps["report"])]))
         with self.assertRaisesRegex(LookupError, 'steps={"approve"'):
-            testing.run(shop.shop, limit=1)
+            testing.Node(steps={"report": steps["report"]}).run(shop.shop, limit=1)
         with self.assertRaisesRegex(LookupError, "has no step aprove: its steps are approve, "):
             testing.Node(steps={"aprove": 1}).run(shop.shop)
         self.assertIn("state='success'", repr(run))
@@ -47,36 +47,47 @@ class Workflows(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "step bad.*ZeroDivisionError"):
             _ = testing.run(flows.rules).result
 
-    def test_refuses_what_needs_a_node(self):
-        for text, function in (
-            ("setup", lambda: flows.same().set(setup=True)),
-            ("distinct", lambda: flows.same(flows.same([2, 1]).distinct())),
-            ("data_interval", lambda: flows.same(workflow.run.data_interval_end)),
-        ):
-            with self.subTest(text), self.assertRaisesRegex(NotImplementedError, text):
-                testing.run(type(flows.rules)(function, {"name": "flow", "schedule": "@daily"}))
+    def test_retries_and_waits_without_pauses(self):
+        def flaky(n):
+            if context.attempt < 3:
+                raise ConnectionError("try again")
+            return context.attempt
 
-    @unittest.skipUnless(PAGE.exists(), "the documentation is not here")
-    def test_expressions_have_the_documented_values_or_none(self):
-        page = PAGE.read_text().partition("\n## Errors")[0]
-        names = json.loads(re.search(r"```json values\n(.*?)```", page, re.DOTALL)[1])
-        for key in ("logical_date", "data_interval_start", "data_interval_end"):
-            names["run"][key] = datetime.datetime.fromisoformat(names["run"][key].replace("Z", "+00:00"))
-        names["tasks"]["my-step"]["result"] = None
-        known = 0
-        for language, block in re.findall(r"```(cel|js)\n(.*?)```", page, re.DOTALL):
-            for code, want in re.findall(r"(.*?) +// (.*)", block):
-                with self.subTest(code):
-                    try:
-                        tree = _expression.parse(code) if language == "cel" else _expression.parse_template(json.loads(code))
-                        got = json.dumps(_expression.plain(_expression.evaluate(tree, names)))
-                        self.assertEqual(got.replace(" ", ""), want.replace(" ", ""))  # a node keeps the spaces of stored JSON
-                        known += 1
-                    except _expression.Invalid:
-                        self.assertRegex(want, "^error")
-                    except NotImplementedError:
-                        pass
-        self.assertGreater(known, 40)
+        def function():
+            return workflow.wait("24h") >> flows.ratio(1).set(retry=5, backoff="1h", countdown="1h")
+
+        self.assertEqual(testing.Node(tasks={"ratio": flaky}).run(Workflow(function, {"name": "flow"})).result, 3)
+
+    def test_stand_ins_keep_the_order_and_can_fail(self):
+        def broken(*_):
+            raise OSError("no mail server")
+
+        def function():
+            shop.mail(flows.double(workflow.signal("paid").after(flows.same(1))))
+
+        node = testing.Node(steps={"paid": 1, "double": 7}, tasks={"mail.send": broken})
+        run = node.run(Workflow(function, {"name": "flow"}))
+        self.assertEqual((run.state, run.error["type"], run.steps["double"].result), ("failed", "OSError", 7))
+        blocked = testing.Node(steps={"double": 7}, tasks={"same": broken, "mail.send": print})
+        self.assertEqual(blocked.run(Workflow(function, {"name": "flow"})).steps["double"].state, "upstream_failed")
+
+    def test_data_interval_and_variables(self):
+        def function():
+            flows.same([workflow.run.data_interval_start.strftime("%d"), workflow.vars.region])
+
+        node = testing.Node(logical_date=datetime.date(2026, 3, 2), variables={"region": "eu"})
+        self.assertEqual(node.run(Workflow(function, {"name": "flow", "schedule": "@daily"})).result, ["01", "eu"])
+
+    def test_large_values_name_the_limit(self):
+        for size in (300_000, 2_000_000):
+            node = testing.Node(tasks={"double": lambda size=size: "a" * size})
+            self.assertIn("use less data", node.run(Workflow(lambda: flows.same(flows.double()), {"name": "flow"})).error["message"])
+
+
+class WithoutBinary(unittest.TestCase):
+    def test_names_the_fix(self):
+        with mock.patch.dict("os.environ", WINDROWD="/missing"), self.assertRaisesRegex(RuntimeError, "set WINDROWD"):
+            _server.url.__wrapped__()
 
 
 def pay(request):
@@ -111,6 +122,7 @@ class Clients(unittest.TestCase):
 
 
 class Mistakes(unittest.TestCase):
+    @needs_node
     def test_defaults_of_a_form(self):
         form = dataclasses.make_dataclass("Discount", [("percent", int, 5), ("days", int, 30)])
         with mock.patch.dict(workflows):
@@ -120,9 +132,9 @@ class Mistakes(unittest.TestCase):
                 workflow.approve("How much?", form=form)
 
         self.assertEqual(testing.Node(steps={"approve": {"days": 0}}).run(ask).result, dataclasses.asdict(form(days=0)))
-        with self.assertRaisesRegex(LookupError, "no field day: its fields are percent, days"):
+        with self.assertRaisesRegex(ValueError, "step approve is invalid: .*day"):
             testing.Node(steps={"approve": {"day": 0}}).run(ask)
-        with self.assertRaisesRegex(ValueError, "does not match its form: .?days"):
+        with self.assertRaisesRegex(ValueError, "step approve is invalid: .*days"):
             testing.Node(steps={"approve": {"days": "many"}}).run(ask)
 
     def test_fakes(self):
@@ -131,6 +143,7 @@ class Mistakes(unittest.TestCase):
         self.assertEqual(testing.Node(http={"shop": lambda request: [request.path, request.params]}).run(get).result, ["/a", {"b": "1"}])
         self.assertIn("testing.response(", testing.Node(http={"shop": lambda request: (500, {})}).run(get).error.message)
 
+    @needs_node
     def test_missing_connection(self):
         def query():
             raise OSError("failed to resolve host 'db'")

@@ -113,7 +113,7 @@ class Faults(unittest.TestCase):
             (not_called, 1, "<task count> is not a step: call it"),
             (delay, 1, as_step),
             (delayed_canvas, 1, "call each task itself"),
-            (condition, 1, r"step.when"),
+            (condition, 1, r"step.when.* durable function"),
             (wrong_type, 1, r"rows\[0\]: must be a whole number, not a string"),
             (too_many, 1, r"too many positional arguments"),
             (unknown_option, 1, r"did you mean queue\?"),

@@ -33,7 +33,7 @@ from ._tasks._connection_info import ConnectionInfo, connection_info
 from ._tasks._context import Context, context, load_checkpoint, progress, save_checkpoint
 from ._tasks._host import HostError
 from ._tasks._http import HTTPError, Response, http
-from ._tasks._result import Run
+from ._tasks._result import Result
 from ._tasks._schedule import schedule
 from ._tasks._setting import secret, variable
 from ._tasks._state import State, state
@@ -56,13 +56,13 @@ for _error in (
     _error.__module__ = "windrow"  # as tracebacks show it
 
 if TYPE_CHECKING:
-    from ._tasks._client import APIError, Result
+    from ._tasks._client import APIError
     from .client import AsyncClient, Client
 
 
 def __getattr__(name: str) -> object:
     """Loads the client only in programs that use it."""
-    if name in ("APIError", "AsyncClient", "Client", "Result"):
+    if name in ("APIError", "AsyncClient", "Client"):
         from ._tasks import _client
 
         return getattr(_client, name)
@@ -73,7 +73,7 @@ def __getattr__(name: str) -> object:
 
 __all__ = [
     "APIError", "AsyncClient", "Cancelled", "Canvas", "Client", "Connection", "ConnectionInfo", "Context", "DefinitionError", "Fatal",
-    "Field", "HTTPError", "HostError", "InvalidArguments", "InvalidResult", "Response", "Result", "Retry", "Run", "RunError",
+    "Field", "HTTPError", "HostError", "InvalidArguments", "InvalidResult", "Response", "Result", "Retry", "RunError",
     "Signal", "Skip", "SoftTimeout", "State", "Task", "TaskError", "Workflow", "asset_events", "chain", "chord", "connection",
     "connection_info", "context", "defer", "emit", "external", "group", "http", "load_checkpoint", "progress", "replace",
     "save_checkpoint", "schedule", "secret", "send_signal", "sleep", "state", "task", "variable", "wait_any", "wait_for", "workflow",

@@ -10,6 +10,9 @@ _ADVICE = {
     "expand expand_kwargs partial": MAP,
     "override with_options options set": "set options with task(…).set(…) in a workflow, and elsewhere with apply_async",
     "when after named": "call the task first, as in task(…).when(…)",
+    "submit spawn enqueue send": "use task.delay(…), or in a workflow, call the task itself",
+    "result wait join": "use get()",
+    "on_error": "use link_error",
     "retry": "use raise windrow.Retry(after=…)",
     "request": "use windrow.context",
     "update_state": "use windrow.progress(…)",
@@ -21,7 +24,7 @@ _ADVICE = {
 }
 
 NAMES = {
-    "dag": "workflow", "DAG": "workflow", "flow": "workflow", "shared_task": "task", "AsyncResult": "Result", "Variable": "variable",
+    "dag": "workflow", "DAG": "workflow", "flow": "workflow", "shared_task": "task", "AsyncResult": "Result", "Run": "Result", "Variable": "variable",
     "get_current_context": "context", "current_task": "context", "SoftTimeLimitExceeded": "SoftTimeout", "crontab": 'a text such as "0 3 * * *"',
 }  # fmt: skip
 """Replacements for names that the package windrow does not have."""

@@ -4,12 +4,15 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 	"reflect"
 	"testing"
 	"time"
 
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/testnode"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
 
@@ -133,6 +136,23 @@ func checkFlows(t *testing.T, c *windrow.Client) {
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %+v, %v\nwant %+v", name, got, err, want)
 		}
+	}
+}
+
+// TestPythonSDK_runsWorkflowsOnANode runs those tests of the Python package that need windrowd.
+func TestPythonSDK_runsWorkflowsOnANode(t *testing.T) {
+	checkout.OnlyFull(t)
+	t.Parallel()
+	python, err := exec.LookPath("python3")
+	if err != nil {
+		t.Skip("needs Python 3.10: apt-get install python3")
+	}
+	c := exec.CommandContext(t.Context(), python, "-B", "-m", "unittest",
+		"tests.test_docs", "tests.test_guard", "tests.test_operators", "tests.test_refusals", "tests.test_testing")
+	c.Dir = "../../../sdk/python"
+	c.Env = append(os.Environ(), "WINDROWD="+testnode.Binary(t))
+	if out, err := c.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 

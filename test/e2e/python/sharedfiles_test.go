@@ -65,6 +65,10 @@ def relative():
 @workflow
 def private():
     write() >> bash(command="test ! -e /data")
+
+@workflow
+def forgotten():
+    bash(command="touch first") >> copy("a")
 `
 
 // checkSharedFiles passes files from Python to the shell and back.
@@ -110,5 +114,8 @@ func checkSharedFiles(t *testing.T, c *windrow.Client) {
 	}
 	if run := finish("private"); run.Error != nil {
 		t.Errorf("a workflow without share_files: %+v", run.Error)
+	}
+	if run := finish("forgotten"); run.Error == nil || !strings.Contains(run.Error.Message, "share_files=True") {
+		t.Errorf("reading the file of an earlier step gives %+v", run.Error)
 	}
 }

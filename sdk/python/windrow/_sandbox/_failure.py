@@ -6,7 +6,9 @@ import builtins
 import contextlib
 import errno
 import json
+import re
 import sys
+import traceback
 from typing import Any
 
 from .. import _duration, _traceback
@@ -20,14 +22,27 @@ _LIMIT = 4096  # of an encoded failure, in bytes
 
 
 def _advice(error: BaseException) -> str:
-    """Returns what to do about an error that has its cause in the sandbox, or ""."""
+    """Returns what to do about a common error, or ""."""
+    if isinstance(error, TypeError) and re.search("can't be (awaited|used in 'await')", str(error)):
+        return "remove await. Functions such as windrow.sleep and get() pause the task by themselves"
+    if isinstance(error, TypeError) and _is_from_gather(error):
+        return "to run tasks concurrently, write await asyncio.gather(a.delay(), b.delay()), without get()"
     if sys.platform != "wasi":
         return ""
+    is_in_run = "parent" in _host.envelope and not _host.envelope.get("share_files")
+    if isinstance(error, FileNotFoundError) and is_in_run:
+        return "each task has its own files. To read those of an earlier step, use @workflow(share_files=True), or pass the data as a result"
     if isinstance(error, OSError) and error.errno == errno.EDEADLK:
         return "nothing can end this wait, because no other thread or coroutine can continue. To wait for another task, use get"
     if isinstance(error, ImportError):
         return "add the package to requirements.txt, pyproject.toml or the block at the top of the file, and push again"
     return ""
+
+
+def _is_from_gather(error: BaseException) -> bool:
+    """Reports whether asyncio.gather has rejected its arguments."""
+    codes = (frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__))
+    return any(code.co_name == "gather" and _traceback.package(code.co_filename) == "asyncio" for code in codes)
 
 
 def describe(error: BaseException, task: Task[Any, Any] | None = None) -> dict[str, Any]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from .._checks import _warnings
+from .._checks import _unstarted, _warnings
 from .._errors import DefinitionError
 from .._tasks._schedule import schedules
 from .._tasks._task import Task, clashes, tasks
@@ -21,6 +21,7 @@ def manifest() -> dict[str, Any]:
     if not tasks and not workflows:
         raise DefinitionError("this module has no tasks: write @task above a function")
     faults = [clash(one, two) for one, two in clashes]
+    faults += sorted(_unstarted.faults(tasks.values()))
     entries = []
     for task in tasks.values():
         try:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, NoReturn, overload
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from .._errors import DefinitionError, InvalidResult
 from .._schema import _options, _types
@@ -11,7 +11,7 @@ from .._schema._form import CanvasForm, as_step
 from .._schema._scalars import Invalid
 from . import _values
 from ._children import start
-from ._result import Run
+from ._result import Result
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -47,8 +47,6 @@ class Canvas(CanvasForm):
         """
         return self._with(link_error=[*self.form.get("link_error", ()), *(c.form for c in callbacks)])
 
-    on_error = link_error
-
     def set(self, **options: Unpack[CallOptions]) -> Canvas:
         """Returns the canvas with options. A canvas of several tasks has only labels."""
         if "task" in self.form:
@@ -60,13 +58,10 @@ class Canvas(CanvasForm):
     def _with(self, **fields: Any) -> Canvas:
         return Canvas({**self.form, **fields}, self.read)
 
-    def __call__(self) -> Run:
-        """``group(…)()`` is ``group(…).delay()``, as in Celery."""
-        if "task" in self.form:
-            raise TypeError("a signature is not a function: call the task itself, or use .delay()")
-        return self.delay()
+    def __call__(self, *args: NoReturn) -> NoReturn:
+        raise TypeError("a canvas is not a function: start it with .delay()")
 
-    def delay(self, *args: NoReturn, **kwargs: NoReturn) -> Run:
+    def delay(self, *args: NoReturn, **kwargs: NoReturn) -> Result:
         """Starts a run of the canvas and returns it. The run starts when this attempt has succeeded or waits."""
         if args or kwargs:
             raise TypeError(
@@ -74,7 +69,7 @@ class Canvas(CanvasForm):
             )
         return start(self)
 
-    def apply_async(self, **options: Unpack[CallOptions]) -> Run:
+    def apply_async(self, **options: Unpack[CallOptions]) -> Result:
         """Like delay, with options such as ``countdown=60``."""
         return self.set(**options).delay()
 
@@ -121,17 +116,11 @@ def group(*canvases: Canvas | Iterable[Canvas]) -> Canvas:
     )
 
 
-@overload
-def chord(header: Canvas | Iterable[Canvas], body: Canvas) -> Canvas: ...
-@overload
-def chord(header: Canvas | Iterable[Canvas]) -> Callable[[Canvas], Run]: ...
-def chord(header: Canvas | Iterable[Canvas], body: Canvas | None = None) -> Canvas | Callable[[Canvas], Run]:
-    """Runs the header in parallel, then the body with the list of results. As in Celery, ``chord(header)(body)`` starts it."""
+def chord(header: Canvas | Iterable[Canvas], body: Canvas) -> Canvas:
+    """Runs the header in parallel, then the body with the list of results."""
     if isinstance(header, Canvas) and header.form.keys() == {"group"}:
         header = [Canvas(form, header.read) for form in header.form["group"]]
     listed = _listed((header,))
-    if body is None:
-        return lambda body: chord(listed, body).delay()
     return Canvas({"chord": {"header": [c.form for c in listed], "body": body.form}}, body.read)
 
 

@@ -14,7 +14,7 @@ from .._schema._form import CanvasForm, as_step
 from .._schema._scalars import Invalid
 from . import _host, _result, _values, _wait
 from ._context import convert
-from ._result import Run
+from ._result import Result
 
 T = TypeVar("T")
 D = TypeVar("D")
@@ -22,7 +22,7 @@ D = TypeVar("D")
 _RAISE: Any = object()
 
 
-def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Run:
+def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Result:
     """Starts a run. An ordinary program submits it to a server. With the operation START, the run does not wait for the end of
     the attempt.
     """
@@ -31,15 +31,19 @@ def start(canvas: CanvasForm, operation: int = _host.SPAWN) -> Run:
     if not _host.in_task():
         from . import _client  # tasks do not need the client
 
-        return _client.submit(canvas)
+        return _result.of_server(_client.submit(canvas), canvas.read)
     _wait.check_running()
-    return Run(_host.ask(operation, _json.encode_call(canvas.form)).decode(), canvas.read)
+    return Result(_host.ask(operation, _json.encode_call(canvas.form)).decode(), canvas.read)
 
 
-def start_workflow(name: str, params: dict[str, Any]) -> Run:
-    """Starts a workflow as a child of the running task."""
+def start_workflow(name: str, params: dict[str, Any]) -> Result:
+    """Starts a workflow as a child of the running task. An ordinary program submits it to a server."""
+    if not _host.in_task():
+        from . import _client
+
+        return _result.of_server(_client.start_workflow(name, params))
     _wait.check_running()
-    return Run(_host.ask(_host.SPAWN, _json.encode_call({"workflow": name, "params": params})).decode())
+    return Result(_host.ask(_host.SPAWN, _json.encode_call({"workflow": name, "params": params})).decode())
 
 
 _USE_A_CHILD = "call it while no others run, or move it into a child task and await that"
@@ -62,12 +66,7 @@ def send_signal(run_id: str, name: str, content: Any = None) -> None:
 
     A task can signal only other tasks. There, the call counts as a wait, and raises RunError if the receiver has ended.
     """
-    if _host.in_task():
-        Run(run_id).signal(name, content)
-    else:
-        from . import _client
-
-        _client.send_signal(run_id, name, content)
+    Result(run_id).signal(name, content)
 
 
 class Signal(NamedTuple):
@@ -110,9 +109,9 @@ def wait_for(name: str, type: Any = Any, *, timeout: _duration.Duration | None =
 @overload
 def wait_any(first: str, /, *others: str, timeout: _duration.Duration | None = None) -> Signal: ...
 @overload
-def wait_any(first: Run[T], /, *others: Run[T], timeout: _duration.Duration | None = None) -> Run[T]: ...
+def wait_any(first: Result[T], /, *others: Result[T], timeout: _duration.Duration | None = None) -> Result[T]: ...
 @overload
-def wait_any(*events: Run[T] | str, timeout: _duration.Duration | None = None) -> Run[T] | Signal: ...
+def wait_any(*events: Result[T] | str, timeout: _duration.Duration | None = None) -> Result[T] | Signal: ...
 def wait_any(*events: Any, timeout: _duration.Duration | None = None) -> Any:
     """Waits for the first of several runs and names of signals, without a worker slot::
 
@@ -122,7 +121,7 @@ def wait_any(*events: Any, timeout: _duration.Duration | None = None) -> Any:
     It returns the Signal, or a run that has ended, with success or not. The other runs continue.
     It raises TimeoutError after the timeout, and Cancelled if the task is revoked.
     """
-    runs, names = [e for e in events if isinstance(e, Run)], [e for e in events if isinstance(e, str)]
+    runs, names = [e for e in events if isinstance(e, Result)], [e for e in events if isinstance(e, str)]
     if not events or len(runs) + len(names) < len(events):
         raise TypeError(
             'wait_any needs runs or names of signals, such as wait_any(*runs) or wait_any(job.delay(), "stop")'
@@ -138,7 +137,7 @@ def wait_any(*events: Any, timeout: _duration.Duration | None = None) -> Any:
     return next(filter(_result.has_ended, runs))
 
 
-def defer(state: Any = None, *, after: _duration.Duration | None = None, runs: Iterable[Run] = ()) -> NoReturn:
+def defer(state: Any = None, *, after: _duration.Duration | None = None, runs: Iterable[Result] = ()) -> NoReturn:
     """Ends the attempt, and calls the function again from its first line when all the runs have ended or the time is over.
 
     Use it to check something now and then. ``context.state`` has the state in the next call, and ``context.runs`` the runs::

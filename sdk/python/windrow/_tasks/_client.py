@@ -10,25 +10,23 @@ from typing import Any
 
 from .. import _duration
 from .._errors import RunError
-from .._guesses import Explained
 from .._schema import _form, _json
 from ..client import APIError as APIError
 from ..client import AsyncClient as AsyncClient
 from ..client import Client
 from ..client._cluster import Request
 from ..client._plans import FINAL
-from ._result import Run
 
 _RETRY_FOR = 30.0  # seconds for which a request is repeated
 _FIRST_RETRY_FOR = 5.0  # the same before any server has answered: then the address is probably wrong
 _POLL = 30  # seconds for which the server waits for a result
 
 
-class Result(Run, Explained):
-    """A task or run on a server. ``Result(id)`` returns one that another program has submitted."""
+class Remote:
+    """A task or run on a server. It does the work of a Result outside of tasks."""
 
-    def __init__(self, id: str, read: Any = None, *, path: str = "/v1/tasks/") -> None:
-        super().__init__(id, read)
+    def __init__(self, id: str, path: str = "/v1/tasks/") -> None:
+        self.id = id
         self._path = path + id
 
     @property
@@ -36,16 +34,8 @@ class Result(Run, Explained):
         """The current state, such as ``pending``, ``success`` or ``failure``."""
         return str(request("GET", self._path)["state"])
 
-    def ready(self) -> bool:
-        """Reports whether the task or run has ended, with success or not."""
-        return self.state in FINAL
-
-    def successful(self) -> bool:
-        """Reports whether the task or run has succeeded."""
-        return self.state == "success"
-
     def get(self, timeout: _duration.Duration | None = None) -> Any:
-        """Waits for the result. It raises RunError if the task failed, and TimeoutError if it takes too long."""
+        """Waits for the result, as JSON values. It raises RunError if the task failed, and TimeoutError if it takes too long."""
         end = None if timeout is None else time.monotonic() + _duration.seconds(timeout)
         while True:
             left = _POLL if end is None else max(0.0, min(_POLL, end - time.monotonic()))
@@ -55,7 +45,7 @@ class Result(Run, Explained):
             if end is not None and time.monotonic() >= end:
                 raise TimeoutError(f"{self.id} has not ended within {timeout}")
         if found["state"] == "success":
-            return self._read(found.get("result")) if self._read else found.get("result")
+            return found.get("result")
         error = found.get("error") or {}
         text = ": ".join(filter(None, (error.get("type"), error.get("message")))) or found["state"]
         raise RunError(f"{self.id}: {text}", type=error.get("type"))
@@ -72,18 +62,18 @@ class Result(Run, Explained):
             request("POST", self._path + "/cancel")
 
 
-def submit(canvas: _form.CanvasForm) -> Result:
+def submit(canvas: _form.CanvasForm) -> Remote:
     """Submits a canvas. It returns when a majority of the servers has stored it."""
     form = _form.complete(canvas.form)
     if "task" in form and not form.keys() & {"link", "link_error"}:
-        return Result(request("POST", "/v1/tasks", form)["id"], canvas.read)
-    return Result(request("POST", "/v1/canvas", form)["id"], canvas.read, path="/v1/runs/")
+        return Remote(request("POST", "/v1/tasks", form)["id"])
+    return Remote(request("POST", "/v1/canvas", form)["id"], "/v1/runs/")
 
 
-def start_workflow(name: str, params: dict[str, Any]) -> Result:
+def start_workflow(name: str, params: dict[str, Any]) -> Remote:
     """Starts a run of a workflow."""
     started = request("POST", f"/v1/workflows/{urllib.parse.quote(name, '')}/runs", {"params": params})
-    return Result(started["id"], path="/v1/runs/")
+    return Remote(started["id"], "/v1/runs/")
 
 
 def send_signal(run_id: str, name: str, content: Any = None) -> None:

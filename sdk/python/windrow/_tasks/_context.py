@@ -9,7 +9,7 @@ from typing import Any, TypeVar, overload
 from .._guesses import Explained
 from .._schema import _json, _scalars, _types
 from . import _host, _interrupt
-from ._result import Run, reported
+from ._result import Result, reported
 
 T = TypeVar("T")
 
@@ -109,7 +109,7 @@ class Context(Explained):
         return ((self.call.get("resume") or {}).get("state") or {}).get("state")
 
     @property
-    def runs(self) -> list[Run]:
+    def runs(self) -> list[Result]:
         """The runs for which ``defer`` has waited, in the same order."""
         return [reported(run) for run in (self.call.get("resume") or {}).get("runs") or ()]
 

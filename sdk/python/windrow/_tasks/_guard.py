@@ -1,4 +1,5 @@
-"""Checks the operations in a workflow's function that a Value cannot overload: ``is``, ``isinstance``, ``match``, and work on f-strings.
+"""Checks the operations in a workflow's function that a Value cannot overload: ``is``, ``isinstance``, ``match``, ``try``,
+``with``, calls of libraries, and work on f-strings.
 
 Python would apply them to the placeholder, without an error. So the function and the user's functions that it calls are compiled
 again, with calls of this module in those places. A function whose source is missing or has changed runs as it is.
@@ -7,8 +8,10 @@ again, with calls of this module in those places. A function whose source is mis
 from __future__ import annotations
 
 import ast
+import contextlib
 import enum
 import functools
+import inspect
 import linecache
 import pathlib
 import re
@@ -28,10 +31,11 @@ from ._values import Value
 
 _GLOBAL = "__windrow_guard__"
 _READ_THE_FRAME = (locals, globals, vars, dir, eval, exec, breakpoint)
-_PASS_TEXTS_ON = frozenset(
-    "join format format_map replace substitute dedent cleandoc append extend insert update setdefault setattr cast copy deepcopy asdict"
-    " print debug info warning".split()
+_PASS_VALUES_ON = frozenset(
+    "join format format_map replace substitute dedent cleandoc append extend insert update setdefault getattr setattr cast copy"
+    " deepcopy asdict sum reduce print debug info warning".split()
 )
+"""The functions of Python and of libraries that can receive a value, or an f-string with one, because they do not look at it."""
 _CHANGING = frozenset(
     "date.today datetime.today datetime.now datetime.utcnow time time_ns uuid1 uuid4 uuid7 token_hex token_urlsafe now today".split()
 )
@@ -70,9 +74,7 @@ def known(value: Any, what: str) -> Any:
     if isinstance(value, Context):
         raise DefinitionError("context belongs to a running task: in the function of a workflow, use workflow.run")
     if _values.has_placeholder(str(value) if isinstance(value, pathlib.PurePath) else value):
-        raise DefinitionError(
-            f"this text is known only during the run, so a workflow cannot apply {what} to it: do this in a task"
-        )
+        raise _values.refusal(f"apply {what} to a string that contains a result or a parameter")
     return value
 
 
@@ -80,9 +82,7 @@ def constant(value: Any, what: str) -> Any:
     """Returns an operand that is known at the upload."""
     for part in value if isinstance(value, tuple) else [value]:
         if isinstance(known(part, what), Value):
-            raise DefinitionError(
-                f"this value is known only during the run, so a workflow cannot apply {what} to it: do this in a task"
-            )
+            raise _values.refusal(f"apply {what} to this value")
     return value
 
 
@@ -102,35 +102,55 @@ def modulo(a: Any, b: Any) -> Any:
     return known(a % b, "a width") if isinstance(a, str) and re.search(r"%(\(\w+\))?-?[\d.*]+s", a) else a % b
 
 
-class Try:
-    """Surrounds the body of a ``try`` with handlers, which cannot catch what happens during a run."""
+class NoSteps:
+    """Surrounds a ``try`` or ``with`` statement. It runs during the upload, so it cannot catch or clean up anything in a run."""
 
-    def __init__(self) -> None:
+    def __init__(self, statement: str, manager: Any = None) -> None:
+        self._statement, self._manager = statement, manager or contextlib.nullcontext()
         self._line, self._builder = _steps.caller(), _steps.building()
 
-    def __enter__(self) -> None:
+    def __enter__(self) -> Any:
         self._before = len(self._builder.steps)
+        return type(self._manager).__enter__(self._manager)
 
-    def __exit__(self, kind: Any, error: Any, trace: Any) -> None:
-        if isinstance(error, DefinitionError):
-            self._builder.fault = f"{self._line}: {error}"
-        elif len(self._builder.steps) > self._before:
-            self._builder.fault = (
-                f"{self._line}: except cannot catch the failure of a step: catch it in the task,"
-                ' or use other.after(step).set(trigger_rule="one_failed")'
+    def __exit__(self, kind: Any, error: Any, trace: Any) -> Any:
+        if isinstance(refusal := error and _values.explained(error), DefinitionError):  # the statement could swallow it
+            self._builder.fault = self._builder.fault or f"{_traceback.place(trace) or self._line}: {refusal}"
+        is_handled = type(self._manager).__exit__(self._manager, kind, error, trace)
+        if len(self._builder.steps) > self._before:
+            self._builder.fault = self._builder.fault or (
+                f"{self._line}: steps cannot be inside `{self._statement}`, because this function only builds a graph. To clean up,"
+                ' write cleanup().after(step).set(trigger_rule="all_done"), and to react to a failure, use "one_failed".'
+                " Or move the statement into a task or a durable function"
             )
+        return is_handled
+
+
+def entered(manager: Any) -> Any:
+    """Returns the context manager of a ``with`` statement. Only those of ``workflow`` can contain steps."""
+    constant(manager, "with")
+    return manager if isinstance(manager, (_steps.Group, _steps.Condition)) else NoSteps("with", manager)
+
+
+def dropped(value: Any) -> None:
+    """Refuses a statement whose value would add its steps only if something consumed it."""
+    if isinstance(value, CanvasForm):
+        raise DefinitionError(f"this line adds no step: {as_step(value)}")
+    if isinstance(value, (map, filter, types.GeneratorType)):
+        raise DefinitionError(
+            "this line adds no step, because nothing consumes its iterator: pass it to workflow.parallel"
+        )
 
 
 def unused(value: Any) -> None:
     """Refuses a statement that only computes something, although it looks like an action."""
-    if isinstance(value, CanvasForm):
-        raise DefinitionError(f"this line adds no step: {as_step(value)}")
+    dropped(value)
     if isinstance(value, Value):
         if not isinstance(value, _steps.Step):
             raise DefinitionError(
                 "this line has no effect: order steps with >>, and change one with .after, .when, .set or .named"
             )
-    elif getattr(getattr(value, "gen", None), "__qualname__", "") == "_Workflows.when":
+    elif isinstance(value, _steps.Condition):
         raise DefinitionError("this line has no effect: write `with` before it, and indent its steps")
     elif hasattr(type(value), "delay"):
         raise DefinitionError(f"{value!r} is not a step: call it")
@@ -175,6 +195,11 @@ def guarded(function: Any) -> Any:
         return types.MethodType(guarded(function.__func__), function.__self__)
     if isinstance(function, types.FunctionType):
         package = _traceback.package(function.__code__.co_filename)
+        if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
+            raise DefinitionError(
+                f"{function.__name__} is async, but a workflow only lists its steps: remove async and await,"
+                " or write a durable function with @task"
+            )
         if package is None:
             return _recompiled(function)
         if function.__qualname__ == "_Workflows.branch":  # Python evaluates its arguments next
@@ -194,9 +219,10 @@ def guarded(function: Any) -> Any:
             )
         if name == "format" and isinstance(form := getattr(function, "__self__", None), str):
             _Formatter().vformat(form, args, kwargs)
-        if name not in _PASS_TEXTS_ON or function is format:
+        if name not in _PASS_VALUES_ON or function is format:
+            check = known if name in ("format", "len") else constant  # a Value implements these two
             for part in _leaves([*args, *kwargs.values()], 1 if name in ("len", "iter") else 5):
-                known(part, name)
+                check(part, name)
         return function(*args, **kwargs)
 
     return call
@@ -274,6 +300,11 @@ def _call(name: str, first: ast.expr, *others: Any) -> ast.expr:
     return ast.copy_location(ast.Call(function, [first, *args], []), first)
 
 
+def _without_steps(body: list[ast.stmt]) -> ast.stmt:
+    statement = ast.copy_location(ast.Constant("try"), body[0])
+    return ast.copy_location(ast.With([ast.withitem(_call("NoSteps", statement))], body), body[0])
+
+
 class _Checks(ast.NodeTransformer):
     def visit(self, node: ast.AST) -> Any:
         if isinstance(node, ast.pattern):  # it cannot contain calls
@@ -286,6 +317,9 @@ class _Checks(ast.NodeTransformer):
                 | ast.Call(ast.Attribute() | ast.Name("chain" | "group" | "chord"))
             ):
                 node.value = _call("unused", self.visit(node.value))
+                return node
+            case ast.Expr(ast.Call() | ast.GeneratorExp()):
+                node.value = _call("dropped", self.visit(node.value))
                 return node
         match self.generic_visit(node):
             case ast.Compare(left, [ast.Is() | ast.IsNot() as sign], [right]):
@@ -311,9 +345,11 @@ class _Checks(ast.NodeTransformer):
                 values[:-1] = [_call("tested", value) for value in values[:-1]]
             case ast.UnaryOp(ast.Not(), value) as negation:
                 negation.operand = _call("tested", value)
-            case ast.Try(body, handlers) as block if handlers:
-                around = ast.Call(ast.Attribute(ast.Name(_GLOBAL, ast.Load()), "Try", ast.Load()), [], [])
-                block.body = [ast.copy_location(ast.With([ast.withitem(around)], body), block)]
+            case ast.Try(body) as block:
+                block.body = [_without_steps(body)]  # sees an error before the handlers do
+                return ast.copy_location(_without_steps([block]), block)
+            case ast.withitem(manager) as item:
+                item.context_expr = _call("entered", manager)
             case ast.Match() as statement:
                 statement.subject = _call("constant", statement.subject, "match")
         return node

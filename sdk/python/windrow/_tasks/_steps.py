@@ -22,6 +22,8 @@ from ._values import Value, condition, is_constant, template
 
 # A step in a definition, until all steps have their final names.
 _STEP = re.compile("(tasks)?\ufdd2(\\d+)\ufdd3")
+# A step in an expression that the user has written, within JSON.
+_WRITTEN_STEP = re.compile(r'\btasks(?:\.(\w+)|\[\\"([\w-]+)\\"\])\.(?:result|state|error|files|stdout|exit_code)\b')
 
 
 def names(steps: Any) -> list[str]:
@@ -38,6 +40,7 @@ GROUP = {
     **_options.TASK,
     "description": _same,
     "trigger_rule": _same,
+    "allow_failure": _options.flag,
     "depends_on_past": _options.flag,
     "wait_for_downstream": _options.flag,
     "wait_for_past": _options.flag,
@@ -63,6 +66,7 @@ class Step(Value):
     def __init__(self, name: str, node: dict[str, Any], hint: Any = None) -> None:
         builder = building()
         super().__init__(f"tasks\ufdd2{len(builder.steps)}\ufdd3.result", hint=hint or _kinds.result(node))
+        self._number = len(builder.steps)
         self._mark = f"\ufdd2{len(builder.steps)}\ufdd3"
         self._name, self._named = re.sub(r"\W", "_", name, flags=re.ASCII), False
         self._line = caller()
@@ -92,7 +96,7 @@ class Step(Value):
 
     def after(self, *others: Any) -> Step:
         """Makes the step run after other steps or groups."""
-        self._node.setdefault("after", []).extend(name for other in others for name in names(other))
+        self._node.setdefault("after", []).extend(building().side_by_side(others))
         return self
 
     def when(self, value: Any) -> Step:
@@ -103,7 +107,7 @@ class Step(Value):
 
     def set(self, **options: Any) -> Step:
         """Sets options of the step: those of a call such as ``queue="heavy"``, and ``trigger_rule="one_failed"``, ``setup=True``,
-        ``teardown_of=[…]``, ``depends_on_past=True``, ``outlets=["sales"]`` and others.
+        ``teardown_of=[…]``, ``allow_failure=True``, ``depends_on_past=True``, ``outlets=["sales"]`` and others.
         """
         if options.keys() & {"name", "task_id"}:
             raise DefinitionError('name a step with step.named("…")')
@@ -114,8 +118,9 @@ class Step(Value):
         return self
 
     def __rshift__(self, other: Any) -> Any:
-        for step in other if isinstance(other, (list, tuple)) else [other]:
-            place(step)  # refuses other values
+        steps = other if isinstance(other, (list, tuple)) else [other]
+        building().side_by_side(steps)  # refuses other values
+        for step in steps:
             step.after(self)
         return other
 
@@ -165,10 +170,23 @@ class Group:
 
     def after(self, *others: Any) -> Group:
         """Makes all steps of the group run after other steps or groups."""
-        self.options.setdefault("after", []).extend(name for other in others for name in names(other))
+        self.options.setdefault("after", []).extend(building().side_by_side(others))
         return self
 
     __rshift__, __rrshift__ = Step.__rshift__, Step.__rrshift__
+
+
+class Condition:
+    """A block of steps that run only if a condition is true: ``with workflow.when(count > 0): …``"""
+
+    def __init__(self, value: Any) -> None:
+        self._code = f"({truth(value)})"
+
+    def __enter__(self) -> None:
+        building().conditions.append(self._code)
+
+    def __exit__(self, *_: object) -> None:
+        building().conditions.pop()
 
 
 def place(step: Any) -> str:
@@ -200,12 +218,35 @@ class Builder:
         ] = []  # the number of steps before the arguments of each unfinished call of workflow.branch
         self.shown: set[str] = set()  # parameters of the run that a task redacts
         self.sides: list[tuple[Step, list[Step]]] = []  # of each workflow.branch
+        self.parallel: list[list[str]] = []  # steps and groups that were listed together, by their places
+        self.alternatives: list[list[list[Step]]] = []  # the sides of each branch and choice
         self.not_none: set[str] = set()  # the codes of the values that an if has taken for not None
         self.fault = ""  # an error that the function must not catch
 
     def steps_in(self, text: str) -> list[Step]:
         """Returns the steps to which a part of a definition refers."""
         return [self.steps[number] for number in sorted({int(number) for _, number in _STEP.findall(text)})]
+
+    def inputs(self, step: Step) -> list[Step]:
+        """Returns the steps whose result, state or error a step uses."""
+        text = json.dumps(step._node, ensure_ascii=False, default=str)
+        found = [self.steps[int(number)] for in_expression, number in _STEP.findall(text) if in_expression]
+        if written := {a or b for a, b in _WRITTEN_STEP.findall(text)}:
+            found += [other for name, other in zip(self.names(), self.steps) if name in written]
+        return found
+
+    def members(self, place: str) -> list[Step]:
+        """Returns the step with a place or a name, or the steps of the group with a path."""
+        if place in self.groups:
+            return [step for step in self.steps if f"{step._node.get('group', '')}.".startswith(f"{place}.")]
+        return self.steps_in(place) or [step for step in self.steps if step._name == place]
+
+    def side_by_side(self, steps: Iterable[Any]) -> list[str]:
+        """Returns the places of steps, groups and lists of them, and notes that they can run at the same time."""
+        places = [name for step in steps for name in names(step)]
+        if len(places) > 1:
+            self.parallel.append(places)
+        return places
 
     def check_sides(self, test: str, sides: list[Step]) -> None:
         """Refuses steps that are written inside one side of a branch, but would run before it."""
@@ -230,8 +271,8 @@ class Builder:
                 if not any(name in options for options in (node, call, *around)):
                     call[name] = own[name]
 
-    def tasks(self) -> dict[str, Any]:
-        """Returns the nodes by name. A name that is taken gets a number."""
+    def names(self) -> list[str]:
+        """Returns the final name of each step. A name that is taken gets a number."""
         final_names: list[str] = []
         taken = {step._name for step in self.steps if step._named}
         for step in self.steps:
@@ -242,6 +283,11 @@ class Builder:
                 raise DefinitionError(f"{step._line}: another step is called {name}")
             taken.add(name)
             final_names.append(name)
+        return final_names
+
+    def tasks(self) -> dict[str, Any]:
+        """Returns the nodes by name."""
+        final_names = self.names()
         return {name: final(step._node, final_names) for name, step in zip(final_names, self.steps)}
 
 
@@ -343,9 +389,7 @@ def check_items(task: _Task, items: Any) -> None:
         task.signature.check((item,), {})
 
 
-def each(
-    name: str, do: dict[str, Any], over: Any, mode: str | None, max_parallel: int | None, hint: Any = None
-) -> Step:
-    """Adds a step that runs a task or a workflow for each item."""
-    node = {"over": template(over), "do": do, "mode": mode, "max_parallel": max_parallel}
-    return Step(name, {"map": {key: value for key, value in node.items() if value is not None}}, hint)
+def each(name: str, do: dict[str, Any], over: Any, hint: Any = None, **options: Any) -> Step:
+    """Adds a step that runs a task or a workflow for each item. Options that are None or False are left out."""
+    given = {key: value for key, value in options.items() if value is not None and value is not False}
+    return Step(name, {"map": {"over": template(over), "do": do, **given}}, hint)

@@ -15,7 +15,7 @@ from .._schema import _options, _records, _signature
 from .._schema._form import LocalName
 from . import _canvas, _steps, _values
 from ._canvas import Canvas
-from ._result import Run
+from ._result import Result
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -114,10 +114,10 @@ class Task(Explained, Generic[P, R]):
         return _canvas.signature(self.full_name, args, kwargs, self.read, immutable=True)
 
     @overload
-    def delay(self: Task[P, Coroutine[Any, Any, T]], *args: P.args, **kwargs: P.kwargs) -> Run[T]: ...
+    def delay(self: Task[P, Coroutine[Any, Any, T]], *args: P.args, **kwargs: P.kwargs) -> Result[T]: ...
     @overload
-    def delay(self, *args: P.args, **kwargs: P.kwargs) -> Run[R]: ...
-    def delay(self, *args: Any, **kwargs: Any) -> Run[Any]:
+    def delay(self, *args: P.args, **kwargs: P.kwargs) -> Result[R]: ...
+    def delay(self, *args: Any, **kwargs: Any) -> Result[Any]:
         """Starts the task and returns its run. In an ordinary program, it submits the task to the server at WINDROW_SERVER."""
         return self.s(*args, **kwargs).delay()
 
@@ -127,31 +127,38 @@ class Task(Explained, Generic[P, R]):
         args: Iterable[Any] = (),
         kwargs: dict[str, Any] | None = None,
         **options: Unpack[CallOptions],
-    ) -> Run[T]: ...
+    ) -> Result[T]: ...
     @overload
     def apply_async(
         self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Unpack[CallOptions]
-    ) -> Run[R]: ...
-    def apply_async(self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Any) -> Run[Any]:
+    ) -> Result[R]: ...
+    def apply_async(
+        self, args: Iterable[Any] = (), kwargs: dict[str, Any] | None = None, **options: Any
+    ) -> Result[Any]:
         """Like delay, with options such as ``countdown=60``."""
         return self.s(*args, **(kwargs or {})).apply_async(**options)
 
-    def map(self, items: Any = ..., *others: NoReturn, max_parallel: int | None = None, **named: NoReturn) -> Any:
+    def map(
+        self,
+        items: Any = ...,
+        *others: NoReturn,
+        max_parallel: int | None = None,
+        skip_if_empty: bool = False,
+        **named: NoReturn,
+    ) -> Any:
         """Returns a canvas that runs the task for each item. In the function of a workflow, it adds a step that does so.
 
-        Only a workflow can limit how many items run at the same time.
+        In a task, start the canvas with ``.delay()``. Only a workflow can limit how many items run at the same time, or skip
+        the step if there are none.
         """
         if others or named or items is ...:
             raise TypeError(f"map accepts one list and max_parallel: {MAP}")
         if _values.builder is not None:
             _steps.check_items(self, items)
-            return _steps.each(
-                self.name,
-                _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form,
-                items,
-                None,
-                max_parallel,
-            )
+            do = _canvas.signature(self.full_name, [_values.Value("item")], {}, self.read).form
+            return _steps.each(self.name, do, items, max_parallel=max_parallel, skip_if_empty=skip_if_empty)
+        if skip_if_empty:
+            raise TypeError("skip_if_empty is for workflows: check the list with if")
         if max_parallel is not None:
             raise TypeError("max_parallel is for workflows: give the task a concurrency_key, or use a pool")
         return _canvas.mapped("map", self.s(), (row[0] for row in self._checked(zip(items))))

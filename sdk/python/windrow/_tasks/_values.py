@@ -1,7 +1,7 @@
 """Values in a workflow that are known only during a run: results, parameters and expressions of them.
 
 Python's operators on them write expressions in the language of docs/expressions.md. Such an expression has the value that Python
-would compute, or it fails. What the language cannot compute in this way is refused at the upload.
+would compute, or it fails. ALLOWED lists what a workflow can do with such a value. The upload refuses everything else.
 """
 
 from __future__ import annotations
@@ -29,6 +29,12 @@ _EMBEDDED = re.compile(f"{_OPEN}([^{_TEXT}]*){_TEXT}(.*?){_CLOSE}", re.DOTALL)
 REPR = "\ufdd5"
 """Ends the repr of a value, so that it cannot become part of a definition."""
 
+ALLOWED = (
+    "A workflow is a graph, so its results and parameters are known only during the run. Its function can pass them to a step,"
+    " select a field or an item, put them into an f-string, compare them, do arithmetic, and use them in step.when(…) or"
+    " task.map(…). Do anything else in a task, or write a durable function, which is ordinary Python"
+)
+
 THOUSANDS = (("((?:[0-9]*[.])?[0-9]{1,3})", r"\1,"), ("^(-?),", r"\1"))
 """The replacements that add commas to a reversed number, and then remove the comma before the number."""
 
@@ -43,7 +49,15 @@ _SAME_TEXT = (
     pathlib.PurePath,
     pathlib.PurePosixPath,
 )
-_METHODS = {"size": int, "replace": str, "split": list[str], "startsWith": bool, "endsWith": bool, "contains": bool}
+_METHODS: dict[str, tuple[int, Any]] = {
+    "size": (0, int),
+    "replace": (2, str),
+    "split": (1, list[str]),
+    "startsWith": (1, bool),
+    "endsWith": (1, bool),
+    "contains": (1, bool),
+}
+"""The methods of a value, with the number of their arguments and the hint of their result."""
 
 _WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _KEYWORDS = frozenset(
@@ -95,11 +109,24 @@ def _kind(value: Any) -> Any:
     )
 
 
+def refusal(what: str, fix: str = "") -> DefinitionError:
+    """Returns the error for something that is not in ALLOWED. ``fix`` is an allowed way to write it, if there is one."""
+    return DefinitionError(f"a workflow cannot {what}{': ' if fix else ''}{fix}. {ALLOWED}")
+
+
+def explained(error: BaseException) -> BaseException:
+    """Returns a refusal for the error with which Python or a library has rejected a value, and other errors unchanged."""
+    names_a_value = re.search(r"\b(Value|Step|_Attribute|_IsNone|_LocalTime)\b", str(error))
+    if isinstance(error, TypeError) and not isinstance(error, DefinitionError) and names_a_value:
+        return refusal(f"use a result or a parameter in this way ({error})")
+    return error
+
+
 def _refuse(what: str, *values: Any) -> NoReturn:
     names = {Any: "a value without a type hint", Timestamp: "datetime", Duration: "timedelta"}
     kinds = " and ".join(names.get(kind) or kind.__name__ for kind in map(_kind, values))
-    other = ", or use .strftime(…)" if what[0] == "." and _kind(values[0]) in (*_TIMES, datetime.date) else ""
-    raise DefinitionError(f"a workflow cannot apply {what} to {kinds}: do this in a task, and use its result{other}")
+    is_time = what[0] == "." and _kind(values[0]) in (*_TIMES, datetime.date)
+    raise refusal(f"apply {what} to {kinds}", "use .strftime(…)" if is_time else "")
 
 
 def failure(message: str) -> str:
@@ -262,7 +289,7 @@ class Value(_AnyType):  # type: ignore[misc]
     """A value that is known only during a run.
 
     ``value.rows`` and ``value["rows"]`` are its parts. Comparisons, arithmetic, ``&``, ``|`` and ``~`` return values, too,
-    and so do methods of the expression language such as ``value.rows.size()``. An f-string can contain values.
+    and so do a few methods, such as ``value.rows.size()``. An f-string can contain values.
     """
 
     def __init__(self, code: str, compound: bool = False, hint: Any = Any) -> None:
@@ -279,9 +306,7 @@ class Value(_AnyType):  # type: ignore[misc]
 
     def __setattr__(self, name: str, value: Any) -> None:
         if not name.startswith("_"):
-            raise DefinitionError(
-                f"a workflow cannot assign to {name}: set an option with step.set({name}=…), or change a result in a task"
-            )
+            raise refusal(f"assign to {name}", f"set an option with step.set({name}=…)")
         super().__setattr__(name, value)
 
     def __getitem__(self, key: Any) -> Value:
@@ -367,9 +392,8 @@ class Value(_AnyType):  # type: ignore[misc]
         return f"<value {self._code}>{REPR if builder else ''}"
 
     def __bool__(self) -> bool:
-        raise DefinitionError(
-            "this value is known only during the run, so Python's if, and, or, not and in cannot use it."
-            " For a condition use step.when(…) or workflow.branch, and &, | and ~ to combine values"
+        raise refusal(
+            "use this value with if, and, or, not or in", "write step.when(…), and combine conditions with &, | and ~"
         )
 
     def __iter__(self) -> Iterator[Any]:
@@ -378,15 +402,13 @@ class Value(_AnyType):  # type: ignore[misc]
             return (self[i] for i in range(len(parts)))
         if names := getattr(self._hint, "_fields", None):  # a NamedTuple
             return (self[name] for name in names)
-        raise DefinitionError(
-            "this list is known only during the run: run a task for each item with task.map(…), pass all of it to a task, or select [0]"
-        )
+        raise refusal("loop over this value", "run a task for each item with task.map(…)")
 
     def __len__(self) -> int:
-        raise DefinitionError("this length is known only during the run: use .size()")
+        raise refusal("apply len to this value", "use .size()")
 
     def __contains__(self, item: Any) -> bool:
-        raise DefinitionError("this value is known only during the run: write such a condition with workflow.expr")
+        raise refusal("search this value with in", "write the condition with workflow.expr")
 
 
 class _Attribute(Value):
@@ -401,11 +423,11 @@ class _Attribute(Value):
 
     def __call__(self, *args: Any) -> Value:
         name = self._method
-        is_python = any(hasattr(kind, name) for kind in (str, list, dict, datetime.datetime, decimal.Decimal))
-        if is_python and (name, len(args)) not in (("replace", 2), ("split", 1)):
+        if name in ("result", "output", "get", "wait") and not args:
+            raise refusal(f"call .{name}()", "a step already stands for its result, so remove the call")
+        if name not in _METHODS or len(args) != _METHODS[name][0]:
             _refuse(f".{name}(…)", self._owner)
-        code = f"{self._code}({', '.join(map(literal, args))})"
-        return Value(code, hint=_METHODS[name]) if name in _METHODS else Value(f"dyn({code})")
+        return Value(f"{self._code}({', '.join(map(literal, args))})", hint=_METHODS[name][1])
 
 
 def _field(owner: Value, name: str) -> str:

@@ -2,26 +2,23 @@
 
 from __future__ import annotations
 
-import contextlib
 import decimal
 import functools
 import inspect
 import json
 import re
 import types
-from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING, Any, Optional, cast, overload
+from collections.abc import Callable, Iterable
+from typing import Any, Optional, cast, overload
 
 from .. import _duration, _traceback
 from .._errors import DefinitionError
 from .._guesses import MAP, Explained
 from .._schema import _options, _records, _scalars, _signature, _types
-from . import _canvas, _children, _guard, _host, _kinds, _mistakes, _schedule, _steps, _values
-from ._steps import Group, Step, truth
+from . import _canvas, _children, _graph, _guard, _kinds, _schedule, _steps, _values
+from ._result import Result
+from ._steps import Condition, Group, Step, truth
 from ._values import Value, condition, template
-
-if TYPE_CHECKING:
-    from ._client import Result
 
 workflows: dict[str, Workflow] = {}
 """The workflows of this module by name."""
@@ -87,7 +84,7 @@ class Workflow(Explained):
 
     def __init__(self, function: Callable[..., Any] | None, options: dict[str, Any]) -> None:
         self.function = function
-        self._hints: dict[str, Any] = {}  # of the results of its steps, after describe
+        self._inputs: dict[str, list[str]] = {}  # the steps whose results each step uses, after describe
         self._result: Any = None  # the hint of its result, after describe
         self._shown: set[str] = set()  # parameters that its tasks redact, after describe
         self._clashes = False  # it has replaced another workflow
@@ -133,23 +130,13 @@ class Workflow(Explained):
         """Starts a run of the workflow, and returns it. In a task, that is a child run."""
         if _values.builder is not None:
             raise DefinitionError(f"the function of a workflow starts nothing: call {self.name}(…) to add a step")
-        if _host.in_task():
-            return cast("Result", _children.start_workflow(self.name, self._named(args, params)))
-        from . import _client
+        return _children.start_workflow(self.name, self._named(args, params))
 
-        return _client.start_workflow(self.name, self._named(args, params))
-
-    def map(self, items: Any, *, max_parallel: int | None = None) -> Step:
+    def map(self, items: Any, *, max_parallel: int | None = None, skip_if_empty: bool = False) -> Step:
         """Adds a step that runs the workflow for each item, which is an object with its parameters."""
         _steps.building()
-        return _steps.each(
-            self.name,
-            {"workflow": self._child("${item}")},
-            items,
-            None,
-            max_parallel,
-            types.GenericAlias(list, self._result_hint()),
-        )
+        do, hint = {"workflow": self._child("${item}")}, types.GenericAlias(list, self._result_hint())
+        return _steps.each(self.name, do, items, hint, max_parallel=max_parallel, skip_if_empty=skip_if_empty)
 
     def _child(self, params: Any) -> dict[str, Any]:
         return {"name": self.name, "params": params} if params else {"name": self.name}
@@ -172,19 +159,25 @@ class Workflow(Explained):
         try:
             params = {name: _parameter(name, hint) for name, hint in hints.items()}
             _guard.check_defaults(self.function)
+            if inspect.isgeneratorfunction(self.function):
+                raise DefinitionError("its function is a generator, which would never run: remove yield")
             returned = _guard.guarded(self.function)(**params)
             builder.keep_own_options(self.fields.get("defaults", {}))
             tasks = builder.tasks()
             definition |= {"groups": _steps.final(builder.groups, list(tasks)), "tasks": tasks}
-            _mistakes.check(definition, builder, returned)
+            _graph.check(definition, builder, returned)
             self._shown = builder.shown
-            self._hints = {name: step._hint for name, step in zip(definition["tasks"], builder.steps, strict=True)}
-            last = _mistakes.last_steps(definition)
-            self._result = Optional[self._hints[last[0]]] if len(last) == 1 else Any
+            steps = dict(zip(tasks, builder.steps, strict=True))
+            names = list(steps)
+            self._inputs = {
+                name: [names[other._number] for other in builder.inputs(step)] for name, step in steps.items()
+            }
+            last = _graph.last_steps(definition)
+            self._result = Optional[steps[last[0]]._hint] if len(last) == 1 else Any
         except Exception as e:
             place = _traceback.place(e.__traceback__)
             raise DefinitionError(
-                f"workflow {self.name}: {place}{': ' if place else ''}{e}".replace(_values.REPR, "")
+                f"workflow {self.name}: {place}{': ' if place else ''}{_values.explained(e)}".replace(_values.REPR, "")
             ) from e
         finally:
             _values.builder = parent
@@ -312,26 +305,46 @@ class _Workflows(Explained):
         """Puts the steps of a ``with`` block into a group. The options apply to all of them."""
         return Group(name, options)
 
-    @contextlib.contextmanager
-    def when(self, value: Any) -> Iterator[None]:
+    def when(self, value: Any) -> Condition:
         """Runs the steps of a ``with`` block only if a condition is true. Otherwise they are skipped."""
-        conditions = _steps.building().conditions
-        conditions.append(f"({truth(value)})")
-        try:
-            yield
-        finally:
-            conditions.pop()
+        return Condition(value)
 
-    def map(self, run: _canvas.Canvas, over: Any, *, mode: str | None = None, max_parallel: int | None = None) -> Step:
+    def parallel(self, *steps: Any) -> list[Any]:
+        """Declares that steps or groups can run at the same time, and returns them as a list::
+
+            workflow.parallel(send_mail(), update_index())
+            workflow.parallel(load(region) for region in REGIONS) >> report()
+
+        Steps always run as soon as their dependencies allow. This only tells the upload that you do not rely on their order.
+        """
+        is_single = (Value, Group, str)
+        listed = [
+            step
+            for part in steps
+            for step in (part if isinstance(part, Iterable) and not isinstance(part, is_single) else [part])
+        ]
+        _steps.building().side_by_side(listed)
+        return listed
+
+    def map(
+        self,
+        run: _canvas.Canvas,
+        over: Any,
+        *,
+        mode: str | None = None,
+        max_parallel: int | None = None,
+        skip_if_empty: bool = False,
+    ) -> Step:
         """Runs a call for each item of a list. Its arguments can use ``workflow.item`` and ``workflow.index``.
 
         With the mode ``product``, ``zip`` or ``concat``, ``over`` combines several lists, such as ``{"size": sizes, "color": colors}``.
+        Without items, the result is ``[]``. With ``skip_if_empty``, the step is skipped instead, as in Airflow.
         """
         call = _call(run)
         given = [call[key] for key in ("args", "kwargs") if key in call]
         if given and not re.search(r"\$\{.*(?<![.\w'])(item|index)\b", repr(given)):
             raise DefinitionError(f"{_name(call)} would not receive the items: {MAP}")
-        return _steps.each(_name(call), call, over, mode, max_parallel)
+        return _steps.each(_name(call), call, over, mode=mode, max_parallel=max_parallel, skip_if_empty=skip_if_empty)
 
     def loop(self, run: _canvas.Canvas, *, until: Any, max: int, every: _duration.Duration | None = None) -> Step:
         """Repeats a call until a condition is true: ``workflow.loop(train.s(workflow.result), until=workflow.result.loss < 0.01, max=100)``."""
@@ -347,7 +360,7 @@ class _Workflows(Explained):
         if isinstance(value, Value) and _kinds.of(value._hint) is Any and test == value._code:
             other = _values.failure("the condition is not true or false: compare it, or add a type hint")
             test = f"({test} in [true, false] ? {test} : {other})"
-        step = self._choose({"choose": f"{test} ? {_values.literal(yes)} : {_values.literal(no)}"}, sides)
+        step = self._choose({"choose": f"{test} ? {_values.literal(yes)} : {_values.literal(no)}"}, [then, otherwise])
         _steps.building().sides.append((step, sides))
         return step
 
@@ -355,10 +368,13 @@ class _Workflows(Explained):
         """Runs those of the steps whose names a task or an expression returns. The others are skipped."""
         return self._choose(_call(run) if isinstance(run, _canvas.Canvas) else {"choose": condition(run)}, list(steps))
 
-    def _choose(self, fields: dict[str, Any], steps: list[Step]) -> Step:
+    def _choose(self, fields: dict[str, Any], sides: list[Any]) -> Step:
+        """Adds a branch. Each side is a step or a list of steps."""
+        builder = _steps.building()
         step = Step(_name(fields) if "task" in fields else "branch", {"branch": fields})
-        for other in _listed(steps):
-            other.after(step)
+        for side in sides:
+            step >> _listed(side)
+        builder.alternatives.append([_listed(side) for side in sides])
         return step
 
     def short_circuit(self, value: Any, *, direct: bool = False) -> Step:
@@ -389,7 +405,6 @@ class _Workflows(Explained):
         poll: _canvas.Canvas | None = None,
         *,
         run: Any = None,
-        event: str | None = None,
         asset: str | None = None,
         every: _duration.Duration | None = None,
         timeout: _duration.Duration | None = None,
@@ -399,11 +414,9 @@ class _Workflows(Explained):
         """Waits, without a worker slot, until a call returns something that is not empty, or for one of these:
 
         ``run="sales"``, the run of another workflow for the same date, with ``before="24h"`` for an earlier one, and ``node`` and
-        ``states``; ``event``, a signal; ``asset``, a change of an asset.
+        ``states``; ``asset``, a change of an asset.
         """
-        fields = _given(
-            event=event, asset=asset, every=_some(every), timeout=_some(timeout), soft_fail=soft_fail or None
-        )
+        fields = _given(asset=asset, every=_some(every), timeout=_some(timeout), soft_fail=soft_fail or None)
         if poll is not None:
             fields["poll"] = _test(poll)
         if run is not None:
@@ -411,10 +424,8 @@ class _Workflows(Explained):
             known: dict[str, Callable[[Any], Any]] = {"before": _duration.text, "node": _steps.place, "states": list}
             fields["run"] = {"workflow": run, **_options.converted(other, known, "a sensor for a run")}
         elif other:
-            raise _options.unknown(
-                next(iter(other)), ["every", "timeout", "soft_fail", "run", "event", "asset"], "a sensor"
-            )
-        return Step(_name(fields["poll"]) if poll is not None else run or event or asset or "", {"sensor": fields})
+            raise _options.unknown(next(iter(other)), ["every", "timeout", "soft_fail", "run", "asset"], "a sensor")
+        return Step(_name(fields["poll"]) if poll is not None else run or asset or "", {"sensor": fields})
 
     def approve(
         self,

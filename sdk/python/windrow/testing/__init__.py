@@ -1,4 +1,4 @@
-"""Runs tasks in tests as a node would, without a node.
+"""Runs tasks and workflows in tests. Tasks need no node.
 
     from windrow import testing
 
@@ -9,7 +9,8 @@
 It converts arguments and results to JSON and back. It records log, progress and checkpoints. If the task starts other
 tasks, it runs them, too. You can also call a task like any other function.
 
-``testing.run(nightly, limit=5)`` runs a workflow, one step after another and without pauses.
+``testing.run(nightly, limit=5)`` runs a workflow on a temporary node, so it needs the binary windrowd. The tasks of the
+workflow still run in the test's process, one at a time, and nothing pauses.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ from zoneinfo import ZoneInfo
 
 from .. import _duration
 from .._guesses import Explained
-from .._sandbox import _log, _run
+from .._sandbox import _failure, _log, _run
 from .._schema import _form, _json, _options, _records
 from .._tasks import _host, _http, _inspect, _wait
 from .._tasks._task import Task, find_task, tasks
@@ -180,9 +181,9 @@ class Node(Explained):
     @overload
     def run(self, task: Task[Any, Any] | str, /, *args: Any, **kwargs: Any) -> Outcome: ...
     def run(self, task: Any, /, *args: Any, **kwargs: Any) -> Any:
-        """Runs one attempt at a task, and continues it after each wait. Or it runs a workflow. A failed attempt is not retried.
+        """Runs one attempt at a task, and continues it after each wait. A failed attempt is not retried.
 
-        It raises NotImplementedError for the parts of a workflow that only a node can run.
+        A workflow runs on a temporary node, which also retries its steps.
         """
         for name in self.tasks:
             if "." not in name:
@@ -195,16 +196,14 @@ class Node(Explained):
         if not isinstance(task, Workflow):
             _find(task).signature.check(args, kwargs)
             return self._run(_find(task), {"args": args, "kwargs": kwargs})
-        if self.steps and (unknown := self.steps.keys() - (names := _workflow.step_names(task))):
-            raise LookupError(f"{task!r} has no step {min(unknown)}: its steps are {', '.join(sorted(names))}")
         date = _with_zone(self.logical_date or datetime.datetime.now(datetime.timezone.utc), task.timezone)
         interval = self.data_interval and (
             _with_zone(self.data_interval[0], task.timezone),
             _with_zone(self.data_interval[1], task.timezone),
         )
         call = functools.partial(self._call, getattr(task.function, "__module__", ""))
-        settings = _workflow.Settings(call, self.steps, self.variables, date, interval)
-        return _workflow.Run(task, _json.decoded(task._named(args, kwargs)), settings).run()
+        settings = _workflow.Settings(call, self.steps, self.variables, date, interval, self.timeout)
+        return _workflow.run(task, _json.decoded(task._named(args, kwargs)), settings)
 
     def run_input(self, task: Task[Any, Any] | str, value: Any) -> Outcome:
         """Runs a task with an input, as ``windrow task run --input`` does."""
@@ -276,14 +275,19 @@ class Node(Explained):
             if not outcome.error:
                 return None if arguments.get("ignore_result", task.defaults.get("ignore_result")) else outcome._result
             error = {"type": outcome.error.type, "message": outcome.error.message + outcome.error._advice}
+            retry = outcome.error.retry
         elif name in self.tasks:
             args = arguments.get("args") or ([arguments["input"]] if "input" in arguments else [])
-            return _json.decoded(self.tasks[name](*args, **arguments.get("kwargs", {})))
+            try:
+                return _json.decoded(self.tasks[name](*args, **arguments.get("kwargs", {})))
+            except Exception as e:
+                failure = _failure.describe(e)
+                error, retry = {"type": failure["type"], "message": failure["message"]}, failure.get("retry")
         else:
             raise LookupError(
                 f'there is no task {name} in this test: pass a function for it, such as testing.Node(tasks={{"{name}": …}})'
             )
-        raise _eager.Failed({"id": self.task_id, "task": name, "error": error, **arguments})
+        raise _eager.Failed({"id": self.task_id, "task": name, "error": error, **arguments}, retry)
 
 
 @overload

@@ -13,6 +13,10 @@ Call = Callable[[str, dict[str, Any]], Any]
 class Failed(Exception):
     """A task has failed. The argument describes it as for a ``link_error`` callback."""
 
+    def __init__(self, described: dict[str, Any], retry: bool | None = None) -> None:
+        super().__init__(described)
+        self.retry = retry  # None if the retry policy decides
+
 
 OPTIONS = ("queue", "priority", "labels", "headers", "ignore_result")
 """The options of a call that have an effect in tests."""

@@ -1,4 +1,4 @@
-"""Finds workflows that a node would accept, but that do not do what their function seems to say."""
+"""Checks that the graph of a workflow means what its function seems to say. Only the upload and tests run these checks."""
 
 from __future__ import annotations
 
@@ -7,17 +7,16 @@ import re
 from typing import Any
 
 from .._errors import DefinitionError
-from . import _values
+from . import _order, _values
 from ._steps import Builder, Step
 
-_GATES = {"approve", "short_circuit", "sensor", "signal", "wait"}
 _JINJA = re.compile(
     r"\{\{ *(ds|ds_nodash|ts|logical_date|execution_date|data_interval_\w+|dag_run|macros|params|var|ti)\b.*?\}\}"
 )
 
 
 def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
-    """Raises DefinitionError for the first mistake."""
+    """Raises DefinitionError for the first difference."""
     if builder.fault:
         raise DefinitionError(builder.fault)
     steps = builder.steps
@@ -32,17 +31,21 @@ def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
             fault = "has an option that is known only during the run: use a constant, or let a task start it with apply_async"
         elif found := _JINJA.search(text):
             fault = f"would receive {found[0]} unchanged: use an f-string with a parameter, a result or workflow.run.logical_date"
-        elif (
-            name in last
-            and step is not steps[-1]
-            and node.keys() & (_GATES if "after" not in node else {"approve", "short_circuit"})
-        ):
-            fix = "step.when(answer.approved)" if "approve" in node else "step.after(…) or >>"
-            fault = f"stops no other step, because the order of lines does not order steps: use {fix}"
+        elif _trigger_rule(node, definition) == "always":
+            fault = 'would start with the run, because the rule "always" waits for nothing: use trigger_rule="all_done"'
         if fault := fault or _missing_input(step, builder):
             raise DefinitionError(f"{step._line}: step {name} {fault}")
     if returned is not None and steps:
         _check_result(returned, {name: by_name[name] for name in last})
+    _order.check(builder, returned.values() if isinstance(returned, dict) and len(last) > 1 else ())
+
+
+def _trigger_rule(node: dict[str, Any], definition: dict[str, Any]) -> str | None:
+    """Returns the rule that a step sets, or inherits from its groups or the workflow."""
+    path = node.get("group", "").split(".")
+    groups = [definition["groups"].get(".".join(path[:depth]), {}) for depth in range(len(path), 0, -1)]
+    rules = (options.get("trigger_rule") for options in (node, *groups, definition.get("defaults", {})))
+    return next(filter(None, rules), None)
 
 
 def _missing_input(step: Step, builder: Builder) -> str:

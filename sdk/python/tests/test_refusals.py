@@ -17,6 +17,8 @@ from windrow._sandbox import _manifest
 from windrow._tasks import _schedule, _task
 from windrow._tasks._workflow import Workflow, workflows
 
+from .node import needs_node
+
 
 @task
 def plus(a: int, b: int = 100) -> int:
@@ -82,9 +84,9 @@ def frozen(day: datetime.date = datetime.date.today()):
 class Workflows(unittest.TestCase):
     def test_refusals(self):
         for function, fix in (
-            (lambda: [workflow.approve("?"), told()], "answer.approved"),
-            (lambda: [workflow.short_circuit(plus(1) > 0), told()], "step.after"),
-            (lambda: [workflow.wait("1h"), told()], "step.after"),
+            (lambda: [workflow.approve("?"), told()] and None, "answer.approved"),
+            (lambda: [workflow.short_circuit(plus(1) > 0), told()] and None, ">>"),
+            (lambda: [workflow.wait("1h"), told()] and None, ">>"),
             (lambda: workflow.branch(told() > 1, plus(1) >> told(), told()), "plus would run on both sides"),
             (lambda: workflow.map(plus.s(5), [1]), "workflow.item"),
             (lambda: plus.map([1], b=1), "workflow.item"),
@@ -127,6 +129,7 @@ class Workflows(unittest.TestCase):
             with self.subTest(fix), self.assertRaisesRegex(DefinitionError, fix):
                 flow(function).describe()
 
+    @needs_node
     def test_rejection_skips_steps_that_ignore_it(self):
         for function, state in (
             (lambda: workflow.approve("?") >> told(), "skipped"),
@@ -137,6 +140,7 @@ class Workflows(unittest.TestCase):
                 outcome = testing.Node(steps={"approve": {"approved": approved, "note": ""}}).run(flow(function))
                 self.assertEqual(outcome.steps["told"].state, "success" if approved else state)
 
+    @needs_node
     def test_right_uses(self):
         flow(lambda: workflow.approve("?", form=dataclasses.make_dataclass("Form", [("n", int)])) >> told()).describe()
         flow(lambda: told(workflow.approve("?"))).describe()
@@ -190,6 +194,7 @@ class Workflows(unittest.TestCase):
 
 
 class Tests(unittest.TestCase):
+    @needs_node
     def test_settings(self):
         self.assertEqual(testing.Node(tasks={"plus": lambda a: -a}).run(flow(lambda: plus.map([1]))).result, [-1])
         daily = flow(lambda: told(workflow.run.logical_date.astimezone("America/New_York").date()), schedule="@daily", timezone="America/New_York")
@@ -202,6 +207,7 @@ class Tests(unittest.TestCase):
             (lambda: testing.Node(secret={}), "did you mean secrets"),
             (lambda: testing.Node(tasks={"pluss": print}).run(told), "no task pluss"),
             (lambda: testing.run(told, attempt=2), r"Node\(attempt"),
+            (lambda: told.submit(), "use task.delay"),
             (lambda: testing.run(told).logs, "use one of .*log"),
             (lambda: testing.Node(http={"shop": print}).run(_task.Task(lambda: http("shop").get("/"), {})).result, "add connections"),
         ):
