@@ -54,9 +54,9 @@ func CutPair(b []byte) (first, second []byte, ok bool) {
 	return b[4:n], b[n:], true
 }
 
-// OfLibrary returns the name that ModuleFile or CodeFile of a library has in the directory of a run child.
+// LibraryModuleFile returns the name that ModuleFile of a library has in the directory of a run child.
 // Libraries are numbered from 0.
-func OfLibrary(number int, file string) string { return strconv.Itoa(number) + "." + file }
+func LibraryModuleFile(number int) string { return strconv.Itoa(number) + "." + ModuleFile }
 
 // Files that a compile child writes beside the compiled code.
 const (
@@ -68,9 +68,6 @@ const (
 	// InitialFile contains the initial memory of a language runtime. The module in
 	// ModuleFile has no data.
 	InitialFile = "initial"
-	// CodeFile contains only the compiled code, if it is large, so that run children can
-	// map it. It begins at the start of a page.
-	CodeFile = "code"
 	// SymbolsFile lists what a language runtime offers to libraries, if it can have some.
 	SymbolsFile = "symbols"
 	// LibraryFile contains what the guest reads instead of a library's own file.

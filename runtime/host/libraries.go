@@ -231,9 +231,9 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 		}
 		return c.inTemporary(func(tmp string) error {
 			err := errors.Join(os.WriteFile(filepath.Join(tmp, frame.LibraryFile), nil, 0o600),
-				c.linkCode(l.dir, tmp, func(file string) string { return file }))
+				c.linkCode(l.dir, tmp, frame.ModuleFile))
 			for number, name := range names {
-				err = errors.Join(err, c.linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, func(file string) string { return frame.OfLibrary(number, file) }))
+				err = errors.Join(err, c.linkCode(filepath.Join(c.h.cfg.CacheDir, name), tmp, frame.LibraryModuleFile(number)))
 			}
 			if err = errors.Join(err, seal(tmp)); err != nil {
 				return fmt.Errorf("link libraries: %w", err)
@@ -243,12 +243,9 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 	})
 }
 
-// linkCode adds links to the compiled code in a directory to another one.
-func (c *compiler) linkCode(from, to string, rename func(file string) string) error {
-	if err := c.linkOrCopy(filepath.Join(from, frame.ModuleFile), filepath.Join(to, rename(frame.ModuleFile))); err != nil {
-		return err
-	}
-	if err := c.linkOrCopy(filepath.Join(from, frame.CodeFile), filepath.Join(to, rename(frame.CodeFile))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// linkCode adds links to the compiled code in a directory to another one, in which frame.ModuleFile has the name moduleFile.
+func (c *compiler) linkCode(from, to, moduleFile string) error {
+	if err := c.linkOrCopy(filepath.Join(from, frame.ModuleFile), filepath.Join(to, moduleFile)); err != nil {
 		return err
 	}
 	stored, _ := fs.Glob(os.DirFS(from), "*/*") // the engine's own files; the pattern is valid

@@ -33,7 +33,8 @@ type loop struct {
 	now     int64 // current time of frame.Now, read once per round
 	timer   *time.Timer
 	ticking bool
-	soonest int64 // earliest deadline of the running attempts at the last tick; 0 if there is none
+	soonest int64            // earliest deadline of the running attempts at the last tick; 0 if there is none
+	sweep   <-chan time.Time // fires when it is time for retireSpare; nil while the host sleeps
 	closing *closing
 	spare   []event // events of the previous round, whose memory is reused
 }
@@ -89,6 +90,12 @@ func (l *loop) run() {
 			l.ticking = false
 			l.now = frame.Now()
 			l.tick()
+		case <-l.sweep:
+			l.sweep = nil
+			l.now = frame.Now()
+			if l.retireSpare() {
+				l.sweep = time.After(sweepEvery)
+			}
 		}
 	}
 }
@@ -101,6 +108,9 @@ func (l *loop) arm() {
 	}
 	if l.ticking || l.jobs == 0 && l.starting == 0 {
 		return
+	}
+	if l.sweep == nil {
+		l.sweep = time.After(sweepEvery)
 	}
 	l.ticking = true
 	wait := tickEvery

@@ -5,10 +5,21 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"time"
 )
 
 // idleEach limits the memory of all idle children, in bytes for each unit of the concurrency.
 const idleEach = 128 << 20
+
+// Attempts that wait need a child each, and often come in waves. Between two waves, the worker lowers the concurrency.
+const (
+	// longAttempt is the mean duration of a module's attempts from which its children linger.
+	longAttempt = 100 * time.Millisecond
+	// linger is the time for which such a child does not count towards the limits of idle children.
+	linger = time.Minute
+	// sweepEvery is the interval at which the loop looks for children that have lingered for long enough.
+	sweepEvery = 10 * time.Second
+)
 
 // mayBegin reports whether another attempt can start in a child that adds the
 // given amount of memory, in bytes. It retires idle children to make room, but
@@ -45,23 +56,48 @@ func (l *loop) fits(more int64, keep *child) bool {
 // evictable returns the idle children that must end to free the given amount of
 // memory, longest idle first. It also reports whether that is enough.
 func (l *loop) evictable(more int64, keep *child) (out []*child, ok bool) {
-	total, unused := more+int64(l.starting)*childOverhead, int64(0)
+	total := more + int64(l.starting)*childOverhead
 	var idle []*child
+	spare, spareMemory := 0, int64(0) // of the idle children that do not linger
 	for _, c := range l.children {
 		total += c.reserve()
-		if len(c.sent) == 0 && c.ready && c.dying == "" && c != keep {
-			idle, unused = append(idle, c), unused+c.reserve()
+		if !c.isIdle() || c == keep {
+			continue
+		}
+		idle = append(idle, c)
+		if !l.lingers(c) {
+			spare, spareMemory = spare+1, spareMemory+c.reserve()
 		}
 	}
 	slices.SortFunc(idle, func(a, b *child) int { return cmp.Compare(a.idle, b.idle) })
-	for total > l.memory || len(idle) > max(maxIdle, l.concurrency) || unused > int64(l.concurrency)*idleEach {
-		if len(idle) == 0 {
-			return nil, false
+	for _, c := range idle {
+		lingers := l.lingers(c)
+		tooMany := spare > max(maxIdle, l.concurrency) || spareMemory > int64(l.concurrency)*idleEach
+		if total <= l.memory && (lingers || !tooMany) {
+			continue
 		}
-		total, unused = total-idle[0].reserve(), unused-idle[0].reserve()
-		out, idle = append(out, idle[0]), idle[1:]
+		out, total = append(out, c), total-c.reserve()
+		if !lingers {
+			spare, spareMemory = spare-1, spareMemory-c.reserve()
+		}
+	}
+	if total > l.memory {
+		return nil, false
 	}
 	return out, true
+}
+
+func (c *child) isIdle() bool { return len(c.sent) == 0 && c.ready && c.dying == "" }
+
+// lingers reports whether an idle child stays for the next wave of its module's attempts, as long as memory is free.
+func (l *loop) lingers(c *child) bool {
+	return c.m.mean > int64(longAttempt) && l.now-c.idle < int64(linger)
+}
+
+// retireSpare ends the idle children that are no longer needed, and reports whether others still linger.
+func (l *loop) retireSpare() bool {
+	l.fits(0, nil)
+	return slices.ContainsFunc(l.children, func(c *child) bool { return c.isIdle() && l.lingers(c) })
 }
 
 // enforceMemory ends an attempt if all children together use more than the node has for them.

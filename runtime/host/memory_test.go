@@ -129,3 +129,27 @@ func TestMemory_unknownAtMostOnceCountsWithItsLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestMemory_childrenOfLongAttemptsStayBetweenWaves(t *testing.T) {
+	const children = maxIdle + 10
+	for _, c := range []struct {
+		name        string
+		mean, idle  time.Duration
+		memory      int64
+		wantEvicted int
+	}{
+		{"long attempts", time.Second, time.Second, 100 << 30, 0},
+		{"short attempts", time.Millisecond, time.Second, 100 << 30, 10},
+		{"no further wave", time.Second, linger, 100 << 30, 10},
+		{"too little memory", time.Second, time.Second, (children - 3) * childOverhead / 2, 3},
+	} {
+		l := &loop{concurrency: maxIdle, memory: c.memory, now: int64(c.idle)}
+		m := &module{mean: int64(c.mean)}
+		for range children {
+			l.children = append(l.children, &child{m: m, ready: true})
+		}
+		if evicted, ok := l.evictable(0, nil); !ok || len(evicted) != c.wantEvicted {
+			t.Errorf("%s: %d children end (%t), want %d", c.name, len(evicted), ok, c.wantEvicted)
+		}
+	}
+}

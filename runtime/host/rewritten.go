@@ -83,7 +83,7 @@ func (c *compiler) fillRewritten(file, dir, kind string) error {
 		return err
 	}
 	take := func(from string) error {
-		return errors.Join(c.linkCode(from, dir, func(name string) string { return name }), os.Link(file, filepath.Join(dir, frame.WasmFile)),
+		return errors.Join(c.linkCode(from, dir, frame.ModuleFile), os.Link(file, filepath.Join(dir, frame.WasmFile)),
 			os.WriteFile(filepath.Join(dir, digestFile), []byte(digest), 0o600), seal(dir))
 	}
 	held := c.cache.lease("")

@@ -5,15 +5,19 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
+	"regexp"
 	"testing"
 
-	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/runtime/sandbox/self"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
 // The sandboxes of a language use the same memory for its compiled code.
 func TestSandboxes_shareCode(t *testing.T) {
+	if !self.Patched() {
+		t.Skip("run make test: only the patched engine shares code")
+	}
+	mappedCode := regexp.MustCompile(` r-xp .*/wazero-[^/]+/[0-9a-f]{64}\n`)
 	h := newLanguageHost(t)
 	m := sourceModule(t, source.Manifest{Language: "python", Entry: "small"}, map[string]string{"small.py": "testdata/small.py"})
 	if o := run(t, h, call(m, "add", `{"args":[1,2]}`)); !o.OK {
@@ -30,7 +34,7 @@ func TestSandboxes_shareCode(t *testing.T) {
 		if errors.Is(err, fs.ErrPermission) {
 			t.Skip("this system shows the memory of a sandbox only to root")
 		}
-		if err != nil || !strings.Contains(string(maps), "/"+frame.CodeFile+"\n") {
+		if err != nil || !mappedCode.Match(maps) {
 			t.Errorf("sandbox %d has its own copy of the code: %v\n%s", pid, err, maps)
 		}
 	}

@@ -54,8 +54,7 @@ func (l *loop) maybeStart(m *module, yield bool) {
 // enough address space for any attempt, so a higher memory limit needs no new process.
 func (m *module) idleInterpreter() *child {
 	for _, c := range m.children {
-		idle := len(c.sent) == 0 && c.ready && c.dying == "" && !c.writes
-		if idle && c.language != nil {
+		if c.isIdle() && !c.writes && c.language != nil {
 			return c
 		}
 	}

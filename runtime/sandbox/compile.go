@@ -122,7 +122,8 @@ func compileWithOutline(ctx context.Context, rewritten []byte, dir string, guard
 	if err != nil {
 		return err
 	}
-	if _, err := newEngine(ctx, outline, dir, guarded); err != nil {
+	options := engineOptions{cacheDir: dir, guarded: guarded}
+	if _, err := newEngine(ctx, outline, options); err != nil {
 		return err
 	}
 	name, err := codeFile(dir)
@@ -132,7 +133,7 @@ func compileWithOutline(ctx context.Context, rewritten []byte, dir string, guard
 	if err := os.Remove(name); err != nil {
 		return err
 	}
-	e, err := newEngine(ctx, whole, dir, guarded)
+	e, err := newEngine(ctx, whole, options)
 	if err != nil {
 		return err
 	}
@@ -143,9 +144,6 @@ func compileWithOutline(ctx context.Context, rewritten []byte, dir string, guard
 	}
 	code, err := codeFile(dir)
 	if err != nil {
-		return err
-	}
-	if err := storeCode(code, filepath.Join(dir, frame.CodeFile)); err != nil {
 		return err
 	}
 	if err := os.Rename(code, name); err != nil {

@@ -27,7 +27,13 @@ type engine struct {
 }
 
 // patchedConfig is the configuration of wazero with the patches in runtime/engine.
-type patchedConfig interface{ WithGuardedMemory() wazero.RuntimeConfig }
+type patchedConfig interface {
+	WithGuardedMemory() wazero.RuntimeConfig
+	WithCachedCodeOnly() wazero.RuntimeConfig
+}
+
+// patchedModule is a compiled module of wazero with these patches.
+type patchedModule interface{ ExportsFunction(name string) bool }
 
 // Patched reports whether the program was built with our patches for wazero.
 func Patched() bool {
@@ -35,20 +41,32 @@ func Patched() bool {
 	return ok
 }
 
+// engineOptions says how an engine gets its code.
+type engineOptions struct {
+	cacheDir string // for compiled code; empty for none
+	guarded  bool   // see engine.guarded
+	// cachedOnly lets the patched engine skip the validation of a module. It then accepts only modules whose exact
+	// bytes a compile child has validated before, because their digest is the name of their code in cacheDir.
+	cachedOnly bool
+}
+
 // newEngine compiles a module, or loads the code from
 // the cache directory. It does not enable wazero's own time limit, because a check
 // in every loop can slow a guest down by a factor of 19. The stopper is cheaper.
-func newEngine(ctx context.Context, code wasm.Binary, cacheDir string, guarded bool) (*engine, error) {
+func newEngine(ctx context.Context, code wasm.Binary, options engineOptions) (*engine, error) {
 	cfg := wazero.NewRuntimeConfigCompiler().
 		WithCoreFeatures(api.CoreFeaturesV2).
 		WithCloseOnContextDone(false).
 		WithDebugInfoEnabled(false)
-	e := &engine{guarded: guarded}
-	if guarded {
+	e := &engine{guarded: options.guarded}
+	if options.guarded {
 		cfg = cfg.(patchedConfig).WithGuardedMemory() //nolint:forcetypeassert // see canGuard
 	}
-	if cacheDir != "" {
-		cache, err := wazero.NewCompilationCacheWithDir(cacheDir)
+	if patched, ok := cfg.(patchedConfig); ok && options.cachedOnly {
+		cfg = patched.WithCachedCodeOnly()
+	}
+	if options.cacheDir != "" {
+		cache, err := wazero.NewCompilationCacheWithDir(options.cacheDir)
 		if err != nil {
 			return nil, fmt.Errorf("open the compiled code: %w", err)
 		}
@@ -62,6 +80,14 @@ func newEngine(ctx context.Context, code wasm.Binary, cacheDir string, guarded b
 	}
 	e.mod = mod
 	return e, nil
+}
+
+// exports reports whether the module exports a function.
+func (e *engine) exports(name string) bool {
+	if patched, ok := e.mod.(patchedModule); ok {
+		return patched.ExportsFunction(name)
+	}
+	return e.mod.ExportedFunctions()[name] != nil
 }
 
 // compile is the only place where Wasm reaches wazero. Its parameter's type ensures that we have validated and
@@ -118,13 +144,17 @@ func (e *engine) checkImports() error {
 	if len(e.mod.ImportedMemories()) > 0 {
 		return errors.New("the module imports a memory: it must define and export its own")
 	}
+	provided := map[string]map[string]api.FunctionDefinition{} // by module
 	for _, f := range e.mod.ImportedFunctions() {
 		from, name, _ := f.Import()
 		host := e.rt.Module(from)
 		if host == nil {
 			return fmt.Errorf("the module imports %s.%s, but only %s and %s are available (build for wasm32-wasip1)", from, name, wasi.ModuleName, hostModule)
 		}
-		have, ok := host.ExportedFunctionDefinitions()[name]
+		if provided[from] == nil {
+			provided[from] = host.ExportedFunctionDefinitions()
+		}
+		have, ok := provided[from][name]
 		if !ok {
 			return fmt.Errorf("the module imports %s.%s, which does not exist", from, name)
 		}

@@ -12,7 +12,7 @@ import (
 func TestEntries_useThePreparedStack(t *testing.T) {
 	wasm := slices.Concat([]byte("\x00asm\x01\x00\x00\x00"),
 		section(1, []byte{0x60, 0, 0}), section(3, []byte{0}), section(7, []byte{1, 'f', 0, 0}), section(10, []byte{2, 0, 0x0b}))
-	e, err := newEngine(t.Context(), normalized(t, wasm), "", false)
+	e, err := newEngine(t.Context(), normalized(t, wasm), engineOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

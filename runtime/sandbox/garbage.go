@@ -14,9 +14,12 @@ import (
 // even the stopper.
 type garbage struct {
 	looked time.Time
-	limit  uint64 // size of the heap in bytes from which on it is collected
+	live   uint64 // size of the heap in bytes after the last collection; 0 before the first one
 	sample [1]metrics.Sample
-	calls  int // number of host calls
+	calls  int  // number of host calls
+	waits  bool // the last attempt has waited for long, so the node can have hundreds of such processes
+
+	whenIdle func() // frees other memory while no guest runs; can be nil
 
 	mu    sync.Mutex  // held while guests run
 	timer *time.Timer // for the collection of an idle process; nil before the first one
@@ -27,6 +30,10 @@ type garbage struct {
 const (
 	// smallHeap is the size of the heap in bytes up to which garbage is kept.
 	smallHeap = 24 << 20
+	// waitingGarbage is the garbage in bytes that a process keeps instead, if its attempts wait.
+	waitingGarbage = 512 << 10
+	// longWait is the time for which such an attempt has at least waited.
+	longWait = 100 * time.Millisecond
 	// largestHeap is the size in bytes at which the collector starts by itself. It
 	// has room for the largest input and output.
 	largestHeap = 384 << 20
@@ -76,7 +83,10 @@ func (g *garbage) idle() {
 	}
 	g.armed = false
 	debug.FreeOSMemory()
-	g.setLimit()
+	g.live = g.heap()
+	if g.whenIdle != nil {
+		g.whenIdle()
+	}
 }
 
 // look collects the garbage if there is much, and reports whether it did.
@@ -85,11 +95,11 @@ func (g *garbage) look(now time.Time) bool {
 		return false
 	}
 	g.looked = now
-	if g.heap() < max(g.limit, smallHeap) {
+	if g.heap() < g.limit() {
 		return false
 	}
 	runtime.GC()
-	g.setLimit()
+	g.live = g.heap()
 	return true
 }
 
@@ -102,8 +112,16 @@ func (g *garbage) call() {
 	}
 }
 
-// setLimit sets the limit according to the size of the heap without garbage.
-func (g *garbage) setLimit() { g.limit = 2 * g.heap() }
+// limit returns the size of the heap in bytes from which on it is collected.
+func (g *garbage) limit() uint64 {
+	if !g.waits {
+		return max(2*g.live, smallHeap)
+	}
+	if g.live == 0 { // loading leaves little garbage, and a collection would slow down each wave of new sandboxes
+		g.live = g.heap()
+	}
+	return g.live + max(g.live/8, waitingGarbage)
+}
 
 func (g *garbage) heap() uint64 {
 	g.sample[0].Name = "/memory/classes/heap/objects:bytes"

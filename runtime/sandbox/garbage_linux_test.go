@@ -51,7 +51,7 @@ func TestGarbage_ofWASIIsCollected(t *testing.T) {
 		"fd_readdir":        {"\x7f\x7f\x7f\x7e\x7f", []int{3, 1000, 1000, 0, 100}, 400_000}, // 168 bytes
 	} {
 		ctx := context.Background()
-		e, err := newEngine(ctx, runnable(t, wasiLoop(name, x.types, x.args, x.times)), "", false)
+		e, err := newEngine(ctx, runnable(t, wasiLoop(name, x.types, x.args, x.times)), engineOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -46,7 +46,7 @@ func guardedMemory(t testing.TB) *memory {
 // instanceOf returns an instance of a module in a memory. Its code has bounds checks unless the memory is guarded.
 func instanceOf(t testing.TB, wasm string, m *memory) api.Module {
 	t.Helper()
-	e, err := newEngine(t.Context(), normalized(t, []byte(wasm)), "", m.Guarded())
+	e, err := newEngine(t.Context(), normalized(t, []byte(wasm)), engineOptions{guarded: m.Guarded()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +215,7 @@ func TestGuard_ignoresTheUpperHalfOfARegister(t *testing.T) {
 
 func TestGuard_codeWithoutChecksRefusesOtherMemories(t *testing.T) {
 	needGuard(t)
-	e, err := newEngine(t.Context(), normalized(t, []byte(handmade(0, "\x00\x42\x00"))), "", true)
+	e, err := newEngine(t.Context(), normalized(t, []byte(handmade(0, "\x00\x42\x00"))), engineOptions{guarded: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"errors"
+	"time"
 
 	"github.com/tetratelabs/wazero/api"
 
@@ -33,6 +34,8 @@ type image struct {
 	restored bool   // the memory is already that of the image
 	drawn    []byte // random bytes that the initialization has received
 	begun    bool   // the initialization has ended
+
+	cpu time.Duration // that the last attempt has used
 }
 
 // global is a mutable global of the instance, with its value in the image.
@@ -142,7 +145,14 @@ func (m *image) pausing() bool {
 // does not wait for it.
 func (m *image) restore(memory *memory) {
 	if m.mod != nil && !m.restored {
-		m.restored = memory.shrink(m.mod.Memory(), m.size) && m.pages.reset(memory.region.bytes[:m.size]) == nil
+		m.restored = memory.shrink(m.mod.Memory(), m.size) && m.pages.reset(memory.region.bytes[:m.size], m.cpu) == nil
+	}
+}
+
+// trim returns the pages to the system that restore has kept for the next attempt, if there are many.
+func (m *image) trim(memory *memory) {
+	if m.mod != nil && m.restored {
+		m.pages.trim(memory.region.bytes[:m.size])
 	}
 }
 

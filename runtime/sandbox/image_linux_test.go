@@ -37,7 +37,7 @@ func reusable(t testing.TB, file string) *runner {
 		t.Fatal(err)
 	}
 	ctx := context.Background()
-	e, err := newEngine(ctx, runnable(t, wasm), "", false)
+	e, err := newEngine(ctx, runnable(t, wasm), engineOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 // code later.
 func (e *engine) loadLibraries(ctx context.Context, dir string) error {
 	for number := range link.MaxLibraries {
-		outline, err := os.ReadFile(filepath.Join(dir, frame.OfLibrary(number, frame.ModuleFile)))
+		outline, err := os.ReadFile(filepath.Join(dir, frame.LibraryModuleFile(number)))
 		if errors.Is(err, fs.ErrNotExist) {
 			break
 		}
@@ -33,7 +33,6 @@ func (e *engine) loadLibraries(ctx context.Context, dir string) error {
 		if err != nil {
 			return fmt.Errorf("load library %d: %w", number, err)
 		}
-		_ = shareCode(library, filepath.Join(dir, frame.OfLibrary(number, frame.CodeFile))) // the own copy is as good
 		e.libraries = append(e.libraries, library)
 	}
 	return nil

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"syscall"
@@ -129,15 +128,14 @@ func loadEngine(ctx context.Context, outline []byte, dir string, guarded bool) (
 	if err != nil {
 		return nil, err
 	}
-	e, err := newEngine(ctx, wasm.StoredOutline(outline), dir, guarded)
+	e, err := newEngine(ctx, wasm.StoredOutline(outline), engineOptions{cacheDir: dir, guarded: guarded, cachedOnly: true})
 	if err != nil {
 		return nil, err
 	}
-	_ = shareCode(e.mod, filepath.Join(dir, frame.CodeFile)) // the own copy is as good
 	if err := e.loadLibraries(ctx, dir); err != nil {
 		return nil, err
 	}
-	// If it was missing, the engine has compiled an outline, which has no code.
+	// If it was missing, an engine without our patches has compiled an outline, which has no code.
 	if now, err := codeFiles(dir); err != nil || len(before) == 0 || !slices.Equal(now, before) {
 		return nil, errors.New("the module was compiled for another engine or processor")
 	}

@@ -45,7 +45,7 @@ func testRunner(page *frame.StatusPage) *runner {
 		panic(err)
 	}
 	ctx := context.Background()
-	e, err := newEngine(ctx, code, "", false)
+	e, err := newEngine(ctx, code, engineOptions{})
 	if err != nil {
 		panic(err)
 	}

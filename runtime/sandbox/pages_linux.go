@@ -3,6 +3,7 @@ package sandbox
 import (
 	"bytes"
 	"fmt"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -18,6 +19,7 @@ type pages struct {
 	pagemap int    // descriptor of /proc/self/pagemap, or -1
 	clean   []byte // shared mapping of the file
 	used    int    // bytes of the file that an image has used
+	kept    int    // number of written pages that are still allocated after the last reset
 	found   []pageRange
 	// stored is the memory if it starts with images from the parent. The file is
 	// then not used.
@@ -25,11 +27,17 @@ type pages struct {
 	faults faults
 }
 
-// keepWritten is the number of written pages up to which they are copied back
-// and stay allocated. A page that is returned to the kernel takes 3 µs when it
-// is used again, and copying one takes 0.2 µs. But each page that was ever
-// written is copied again.
-const keepWritten = 768
+// A reset copies written pages back, and keeps them allocated unless there are too many. A page that is returned
+// to the kernel takes 3 µs when it is used again, and copying one takes 0.2 µs. But each page that was ever
+// written is copied again, so short attempts must not inherit the pages of long ones.
+const (
+	// minKeptPages is the number of pages that are kept after any attempt.
+	minKeptPages = 768
+	// maxKeptPages is the number that are kept after a long one, until the process is idle.
+	maxKeptPages = 4096
+	// cpuPerKeptPage is the CPU time that an attempt must have used for each kept page.
+	cpuPerKeptPage = 4 * time.Microsecond
+)
 
 // maxRanges is the number of ranges of written pages that one system call can list. An
 // attempt in Python writes to about 150.
@@ -122,26 +130,39 @@ func (p *pages) begin() { p.faults.begin() }
 // end ends a sequence of attempts.
 func (p *pages) end() { p.faults.end() }
 
-// reset copies back all pages that were written.
-func (p *pages) reset(memory []byte) error {
+// reset copies back all pages that were written, after an attempt that has used the given CPU time.
+func (p *pages) reset(memory []byte, cpu time.Duration) error {
+	var err error
 	if p.faults.none() {
-		p.copyBack(memory, p.faults.written)
-		return nil
+		p.kept = p.copyBack(memory, p.faults.written)
+	} else {
+		p.kept = 0
+		err = p.scan(memory, func(list []pageRange) { p.kept += p.copyBack(memory, list) })
 	}
-	written := 0
-	err := p.scan(memory, func(list []pageRange) { written += p.copyBack(memory, list) })
 	if err != nil && p.stored != nil {
-		return unix.Madvise(memory, unix.MADV_DONTNEED)
+		return p.discard(memory)
 	}
 	if err != nil {
 		p.compare(memory)
 		return nil //nolint:nilerr // comparing has the same effect
 	}
-	if written > keepWritten {
-		p.faults.written = nil
-		return unix.Madvise(memory, unix.MADV_DONTNEED)
+	if p.kept > min(max(minKeptPages, int(cpu/cpuPerKeptPage)), maxKeptPages) {
+		return p.discard(memory)
 	}
 	return nil
+}
+
+// trim discards the pages that the last reset has kept, if there are many.
+func (p *pages) trim(memory []byte) {
+	if p.kept > minKeptPages {
+		_ = p.discard(memory) // they already have the content of the image
+	}
+}
+
+// discard returns all written pages to the kernel. The memory then shows the image again.
+func (p *pages) discard(memory []byte) error {
+	p.faults.written, p.kept = nil, 0
+	return unix.Madvise(memory, unix.MADV_DONTNEED)
 }
 
 // compare copies back all pages that differ. It is for kernels that cannot list

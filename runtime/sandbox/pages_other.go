@@ -4,6 +4,7 @@ package sandbox
 
 import (
 	"errors"
+	"time"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
@@ -16,15 +17,20 @@ func openPages(bool) *pages { return &pages{} }
 
 var errNoImages = errors.New("images need Linux")
 
-func (*pages) reserve() error         { return errNoImages }
-func (p *pages) useStored(r *region)  { p.stored = r }
-func (*pages) forget()                {}
-func (*pages) begin()                 {}
-func (*pages) end()                   {}
-func (*pages) close()                 {}
-func (*pages) capture([]byte) error   { return errNoImages }
-func (*pages) release([]byte) error   { return nil }
-func (p *pages) reset(b []byte) error { p.stored.clear(int64(len(b))); return nil }
+func (*pages) reserve() error        { return errNoImages }
+func (p *pages) useStored(r *region) { p.stored = r }
+func (*pages) forget()               {}
+func (*pages) begin()                {}
+func (*pages) end()                  {}
+func (*pages) close()                {}
+func (*pages) capture([]byte) error  { return errNoImages }
+func (*pages) release([]byte) error  { return nil }
+func (*pages) trim([]byte)           {}
+
+func (p *pages) reset(memory []byte, _ time.Duration) error {
+	p.stored.clear(int64(len(memory)))
+	return nil
+}
 
 func (*pages) written(memory []byte, parts []frame.Part) []frame.Part {
 	return append(parts, frame.Part{End: int64(len(memory))})

@@ -70,9 +70,10 @@ const (
 // With pages, a reactor's instances can be reused.
 func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.StatusPage, out *parentWriter, pages *pages) (*runner, error) {
 	r := &runner{engine: e, reactor: load.Reactor, script: load.Script, page: page, out: out, image: image{pages: pages}}
-	r.starts = e.mod.ExportedFunctions()[module.StartExport] != nil
-	r.resumes = e.mod.ExportedFunctions()[resumeExport] != nil
+	r.starts = e.exports(module.StartExport)
+	r.resumes = e.exports(resumeExport)
 	r.memory.tell = page.SetMemory
+	r.garbage.whenIdle = func() { r.image.trim(&r.memory) }
 	r.files = newFiles(&r.memory)
 	r.descriptors.files = r.files
 	r.continuation.r, r.files.log, r.log.muted = r, &r.continuation.log, r.continuation.repeats
@@ -148,6 +149,8 @@ func (r *runner) run(a *frame.Attempt) (res frame.Result, ended time.Time) {
 	res.Wall = int64(ended.Sub(r.began))
 	cpu := threadCPU()
 	res.CPU, r.cpu = max(0, cpu-r.cpu), cpu
+	r.garbage.waits = time.Duration(res.Wall-res.CPU) > longWait
+	r.image.cpu = time.Duration(res.CPU)
 	res.Tail, res.LogLen = r.log.last(), r.log.total
 	return res, ended
 }

@@ -58,7 +58,7 @@ func BenchmarkStopChecks(b *testing.B) {
 
 func workRunner(b *testing.B, wasm []byte) *runner {
 	ctx := context.Background()
-	e, err := newEngine(ctx, normalized(b, wasm), "", false)
+	e, err := newEngine(ctx, normalized(b, wasm), engineOptions{})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -30,6 +30,6 @@ func Normalize(b []byte) (whole, outline Binary, err error) {
 // Bytes returns the encoded module. Do not change it.
 func (b Binary) Bytes() []byte { return b.b }
 
-// StoredOutline returns an outline whose Bytes were stored beside its machine code. It checks nothing: that would
-// slow down the start of each sandbox, and whoever can change the one file can also change the other.
+// StoredOutline returns an outline whose Bytes were stored beside its machine code. It checks nothing: the engine
+// finds no code for a damaged outline, and whoever can change the one file can also change the other.
 func StoredOutline(b []byte) Binary { return Binary{b} }
