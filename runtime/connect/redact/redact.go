@@ -21,8 +21,8 @@ const least = 6
 
 // Redactor finds credentials. It can be used concurrently.
 //
-// It compares a rolling hash at each position (Rabin and Karp's algorithm). Faster algorithms skip
-// text that cannot match, so their time would show how many characters of a guess are right.
+// It compares rolling hashes (Rabin and Karp's algorithm), and does the same work for each text without a whole
+// credential. Other algorithms skip text that cannot match, so their time would show how many characters of a guess are right.
 type Redactor struct {
 	forms   []form
 	longest int
@@ -35,6 +35,48 @@ type form struct {
 	digest [sha256.Size]byte // of the text in lower case
 	hash   uint32
 	shift  uint32 // base to the power of the size
+
+	// A search looks at one window of the text for each stride positions. If the form starts at one of these positions, the
+	// window lies within it, and its hash tells where. So the search must compare the form's hash at only that position.
+	stride      int
+	window      int            // size - stride + 1
+	windowShift uint32         // base to the power of window
+	offsets     [buckets]uint8 // of each window in the form, by the bucket of its hash
+}
+
+const (
+	// maxStride is the largest stride. With more, the windows of most forms would not have distinct buckets.
+	maxStride = 24
+	// buckets is the number of values that bucket returns.
+	buckets = 1 << 9
+)
+
+// bucket uses the highest bits of a hash, which depend on all others.
+func bucket(hash uint32) uint32 { return hash / (1 << 32 / buckets) }
+
+// setStride reports whether the form's windows for a stride have distinct buckets. hashes are those of each start of its text.
+func (f *form) setStride(stride int, hashes []uint32, base uint32) bool {
+	f.stride, f.window, f.offsets = stride, f.size-stride+1, [buckets]uint8{}
+	f.windowShift = power(base, f.window)
+	var used [buckets]bool
+	for offset := range stride {
+		b := bucket(hashes[offset+f.window] - hashes[offset]*f.windowShift)
+		if used[b] {
+			return false
+		}
+		used[b], f.offsets[b] = true, uint8(offset)
+	}
+	return true
+}
+
+func power(base uint32, exponent int) uint32 {
+	result := uint32(1)
+	for ; exponent > 0; exponent, base = exponent/2, base*base {
+		if exponent%2 == 1 {
+			result *= base
+		}
+	}
+	return result
 }
 
 // maxLines limits the lines of credentials that a Redactor finds alone, because each one makes searches slower.
@@ -62,12 +104,15 @@ func New(secrets ...string) *Redactor {
 // add adds a form, and reports whether it is new.
 func (r *Redactor) add(text string) bool {
 	small := lower([]byte(text))
-	f := form{size: len(small), digest: sha256.Sum256(small), shift: 1}
-	for _, c := range small {
-		f.hash, f.shift = f.hash*r.base+fold(c), f.shift*r.base
-	}
-	if slices.Contains(r.forms, f) {
+	f := form{size: len(small), digest: sha256.Sum256(small), shift: power(r.base, len(small))}
+	if slices.ContainsFunc(r.forms, func(other form) bool { return other.digest == f.digest }) {
 		return false
+	}
+	hashes := make([]uint32, f.size+1)
+	hashStarts(hashes, small, r.base)
+	f.hash = hashes[f.size]
+	for stride := max(1, min(f.size/2, maxStride)); !f.setStride(stride, hashes, r.base); {
+		stride -= (stride + 3) / 4 // 1 always works
 	}
 	r.forms, r.longest = append(r.forms, f), max(r.longest, f.size)
 	return true
@@ -75,6 +120,21 @@ func (r *Redactor) add(text string) bool {
 
 // fold returns the same number for both cases of a letter, without a branch.
 func fold(c byte) uint32 { return uint32(c | 0x20) }
+
+// hashStarts sets hashes[i] to the hash of text[:i], for each i up to len(text).
+func hashStarts(hashes []uint32, text []byte, base uint32) {
+	hashes[0] = 0
+	rest, hash, squared := hashes[1:][:len(text)], uint32(0), base*base
+	for i := 1; i < len(text); i += 2 { // two bytes at a time, because each step waits for the multiplication before it
+		first, second := fold(text[i-1]), fold(text[i])
+		rest[i-1] = hash*base + first
+		hash = hash*squared + (first*base + second)
+		rest[i] = hash
+	}
+	if len(text)%2 == 1 {
+		rest[len(text)-1] = hash*base + fold(text[len(text)-1])
+	}
+}
 
 // block is the number of positions whose hashes a search holds at once.
 const block = 8 << 10
@@ -89,31 +149,32 @@ type search struct {
 func (s *search) each(b []byte, found func(start, end int)) {
 	for at := 0; at < len(b) && len(s.forms) > 0; at += block {
 		part := b[at:min(len(b), at+block+s.longest-1)]
-		s.hashes = slices.Grow(s.hashes[:0], len(part)+1)[:len(part)+1]
-		hash, rest := uint32(0), s.hashes[1:]
-		for i, c := range part {
-			hash = hash*s.base + fold(c)
-			rest[i] = hash
-		}
+		size := len(part) + maxStride // the last stride can reach beyond the text
+		s.hashes = slices.Grow(s.hashes[:0], size)[:size]
+		hashStarts(s.hashes, part, s.base)
 		for k := range s.forms {
-			f, n := &s.forms[k], s.forms[k].size
-			ends := s.hashes[min(n, len(s.hashes)):min(n+block, len(s.hashes))]
-			for i := f.next(s.hashes, ends, 0); i < len(ends); i = f.next(s.hashes, ends, i+1) {
-				if sha256.Sum256(lower(part[i:i+n])) == f.digest {
-					found(at+i, at+i+n)
+			f := &s.forms[k]
+			starts := min(block, len(part)-f.size+1)
+			for i, next := f.find(s.hashes, 0, starts); i < starts; i, next = f.find(s.hashes, next, starts) {
+				if sha256.Sum256(lower(part[i:i+f.size])) == f.digest {
+					found(at+i, at+i+f.size)
 				}
 			}
 		}
 	}
 }
 
-// next returns the first position, from i on, at which a text has the hash of the form, or len(ends).
-func (f *form) next(starts, ends []uint32, i int) int {
-	starts = starts[:len(ends)]
-	for hash, shift := f.hash, f.shift; i < len(ends) && ends[i]-starts[i]*shift != hash; {
-		i++
+// find returns the first position, from the start of a stride on, at which a text has the hash of the form, and the start of
+// the next stride. If there is none before the position end, it returns at least end.
+func (f *form) find(hashes []uint32, from, end int) (position, next int) {
+	for ; from < end; from += f.stride {
+		last := from + f.stride - 1
+		i := last - int(f.offsets[bucket(hashes[last+f.window]-hashes[last]*f.windowShift)])
+		if hashes[i+f.size]-hashes[i]*f.shift == f.hash {
+			return i, from + f.stride
+		}
 	}
-	return i
+	return end, end
 }
 
 // Contains reports whether b contains a credential.

@@ -136,6 +136,27 @@ func TestRedactor_findsSecretsAtEachPosition(t *testing.T) {
 	}
 }
 
+// The windows of a secret that repeats itself have equal hashes, and its occurrences overlap.
+func TestSearch_findsWhatAPlainSearchFinds(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		secret := rapid.StringMatching(`a{6,60}|(ab){3,30}|[ab]{6,60}|[a-z]{6,60}`).Draw(t, "secret")
+		pieces := rapid.SampledFrom([]string{secret, secret[1:], secret[:len(secret)/2], "a", "b", strings.Repeat("-", block-40)})
+		text := strings.Join(rapid.SliceOfN(pieces, 0, 12).Draw(t, "pieces"), "")
+		s := search{Redactor: &Redactor{base: rapid.Uint32().Draw(t, "base") | 1}}
+		s.add(secret)
+		var got, want []int
+		s.each([]byte(text), func(start, _ int) { got = append(got, start) })
+		for i := range text {
+			if strings.HasPrefix(text[i:], secret) {
+				want = append(want, i)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("found it at %v, want %v", got, want)
+		}
+	})
+}
+
 func TestReader_findsLinesOfSecrets(t *testing.T) {
 	const key = "-----BEGIN PRIVATE KEY-----\n  MC4CAQAwBQYDK2VwBCIEIHs3\n-----END PRIVATE KEY-----\n"
 	got, err := io.ReadAll(New(key, "sesame\n").Reader(io.NopCloser(iotest.OneByteReader(strings.NewReader(key + "sesame.")))))
