@@ -113,7 +113,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		t.Helper()
 		c, sent := clientOf(t, server, namespace)
 		before := storedBytes(t, server)
-		m, _, err := loader.PushArchive(t.Context(), c, name, whole, nil)
+		m, _, err := loader.PushArchive(t.Context(), c, name, whole, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -164,7 +164,7 @@ func TestPush_revealsNoPackagesOfOtherNamespaces(t *testing.T) {
 	owner, _ := clientOf(t, n, namespace)
 	stranger, _ := clientOf(t, n, namespace+"-stranger")
 	pack := archivesWithPackages(t)
-	if _, _, err := loader.PushArchive(t.Context(), owner, "job", pack("", "a"), nil); err != nil {
+	if _, _, err := loader.PushArchive(t.Context(), owner, "job", pack("", "a"), nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"a", "b"} { // the answers are the same for a package that nobody has

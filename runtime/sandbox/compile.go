@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/tetratelabs/wazero/experimental"
 
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/link"
@@ -25,7 +28,7 @@ import (
 // limit.
 func CompileMain(skip ...string) int {
 	// Other modules keep their checks: many get a new instance for each attempt, which guard pages would make slower.
-	guarded := (slices.Contains(os.Args, frame.ArgLanguage) || slices.Contains(os.Args, frame.ArgLibrary)) && canGuard(skip)
+	guarded := isRuntimeCode(os.Args) && canGuard(skip)
 	hardenCompilerBeforeLoad(skip, frame.FDCompileEnd)
 	answers := newParentWriter(os.NewFile(frame.FDFromChild, "answers"))
 	if err := compile(skip, guarded); err != nil {
@@ -37,6 +40,23 @@ func CompileMain(skip ...string) int {
 		return 1
 	}
 	return 0
+}
+
+// isRuntimeCode reports whether a compile child's arguments are those for a language runtime or one of its libraries.
+func isRuntimeCode(args []string) bool {
+	return slices.Contains(args, frame.ArgLanguage) || slices.Contains(args, frame.ArgLibrary)
+}
+
+// maxCompileWorkers limits the threads that compile. More gain little, because decoding and linking use only one.
+const maxCompileWorkers = 8
+
+// compileWorkers returns the number of threads that compile functions. Runtimes and their libraries are large, and a first
+// push waits for them. Other modules get one thread, so that their memory limit does not depend on the machine.
+func compileWorkers(args []string) int {
+	if !isRuntimeCode(args) {
+		return 1
+	}
+	return min(runtime.NumCPU(), maxCompileWorkers)
 }
 
 // limitTimes returns the factor for the limits from frame.ArgLimits. The
@@ -71,7 +91,9 @@ func compile(skip []string, guarded bool) error {
 	hardenCompilerAfterLoad(skip)
 	dir := directoryPath(frame.FDCompileOut)
 	if slices.Contains(os.Args, frame.ArgRewritten) {
-		return compileWithOutline(context.Background(), input, dir, guarded)
+		workers := compileWorkers(os.Args)
+		runtime.GOMAXPROCS(max(workers, runtime.GOMAXPROCS(0)))
+		return compileWithOutline(experimental.WithCompilationWorkers(context.Background(), workers), input, dir, guarded)
 	}
 	m, err := rewriteInput(input, dir)
 	if err != nil {

@@ -63,7 +63,8 @@ func hardenBeforeLoad(skip []string, end int) []string {
 // Hard limits of a compile child. For comparison, a Go guest of 3.3 MB needs
 // 1.5 s and 75 MB.
 const (
-	compileMemory  = 2 << 30 // in addition to the memory at the start
+	compileMemory  = 2 << 30   // in addition to the memory at the start
+	workerMemory   = 256 << 20 // for each further thread that compiles
 	compileSeconds = uint64(frame.CompileCPU / time.Second)
 	compileFile    = 1 << 30
 )
@@ -72,11 +73,12 @@ const (
 func hardenCompilerBeforeLoad(skip []string, end int) []string {
 	times := limitTimes(os.Args)
 	seconds := compileSeconds * times * uint64(frame.CompileCPUTimes(os.Args))
+	memory := compileMemory + workerMemory*int64(compileWorkers(os.Args)-1)
 	return applyLayers(skip, append(always(end), layer{LayerNice, yieldCPU}, layer{LayerLimits, func() error {
 		return limits(map[int]uint64{
 			unix.RLIMIT_FSIZE: compileFile * times, unix.RLIMIT_NOFILE: maxDescriptors, unix.RLIMIT_CPU: seconds,
 		})
-	}}, layer{LayerAddresses, func() error { return limitAddresses(compileMemory * int64(times)) }}))
+	}}, layer{LayerAddresses, func() error { return limitAddresses(memory * int64(times)) }}))
 }
 
 // always returns the layers that every child creates first.

@@ -14,7 +14,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
@@ -101,10 +100,6 @@ func NeedsCompiler(dir string) bool {
 	return HasFile(dir, "*.go") || HasFile(dir, BuildScript) && !scripted
 }
 
-// patience is the time after which an upload of source code explains why it
-// takes long.
-const patience = 2 * time.Second
-
 // Upload uploads code as a module, with the commit of its repository. It prints the warnings and import errors.
 func Upload(ctx context.Context, a *cli.App, client *windrow.Client, c *Code, name string, options ...windrow.PushOption) (*wire.Module, bool, error) {
 	if c.commit != nil {
@@ -131,11 +126,9 @@ func Push(ctx context.Context, a *cli.App, client *windrow.Client, c *Code, name
 	if c.Script == nil {
 		return client.Modules.Push(ctx, name, c, options...)
 	}
-	slow := time.AfterFunc(patience, func() {
-		a.Note("the node is importing the code. This takes longer with large packages, and for the first module in a language")
-	})
-	m, created, err := PushArchive(ctx, client, name, c.Script.Bytes, options)
-	slow.Stop()
+	watch, done := showProgress(a)
+	m, created, err := PushArchive(ctx, client, name, c.Script.Bytes, options, watch)
+	done()
 	if refused, ok := errors.AsType[*windrow.APIError](err); ok && refused.Code == "invalid_module" {
 		return nil, false, &LoadError{c.Path, c.Script, refused.Detail}
 	}
@@ -143,22 +136,22 @@ func Push(ctx context.Context, a *cli.App, client *windrow.Client, c *Code, name
 }
 
 // PushArchive uploads a source archive without the parts that the namespace has. The first request has no
-// parts, and its error names those that are missing.
-func PushArchive(ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption) (*wire.Module, bool, error) {
+// parts, and its error names those that are missing. watch receives the progress of each request in bytes, and can be nil.
+func PushArchive(ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption, watch func(sent, size int64)) (*wire.Module, bool, error) {
 	pieces, err := archive.Split(whole)
 	if err != nil {
 		return nil, false, err
 	}
 	var missing []string
 	for range 2 {
-		m, created, err := client.Modules.Push(ctx, name, bytes.NewReader(pieces.With(missing)), options...)
+		m, created, err := client.Modules.Push(ctx, name, watched(pieces.With(missing), watch), options...)
 		refused, ok := errors.AsType[*windrow.APIError](err)
 		if !ok || refused.Code != wire.CodeMissingParts {
 			return m, created, err
 		}
 		missing = refused.Missing
 	}
-	return client.Modules.Push(ctx, name, bytes.NewReader(whole), options...) // more parts were deleted in the meantime
+	return client.Modules.Push(ctx, name, watched(whole, watch), options...) // more parts were deleted in the meantime
 }
 
 // SourceError reports that source code cannot be packed.
