@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -26,10 +27,16 @@ type imageBuild struct {
 	cpu       time.Duration  // limit of the processor time; 0 for none
 	manifest  []byte         // nil to let the module describe itself
 	// packagesKey identifies the packages of the archive if they are exactly its parts.
-	packagesKey string
-	env         *Environment // for the import
-	key         *imageKey    // nil unless env has secrets
+	packagesKey   string
+	env           *Environment // for the import
+	key           *imageKey    // nil unless env has secrets
+	cold          bool         // the runtime must not preload anything after the import
+	preloadFailed bool         // the build has failed after the import itself had succeeded
 }
+
+// preloadNotice is the line that Python's runtime logs when an import has succeeded, and it starts to prepare the libraries
+// that the module uses.
+const preloadNotice = "windrow: preloading\n"
 
 const (
 	// importWithin and importCPU limit the time for loading a module, and its processor
@@ -160,7 +167,7 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 			return err
 		}
 	}
-	if err := c.buildImage(b); err != nil {
+	if err := c.buildWarmImage(b, &m); err != nil {
 		if errors.Is(err, errStaleCode) {
 			c.forgetLanguage(l)
 		}
@@ -170,6 +177,21 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 		return err
 	}
 	return os.Rename(b.dir, dir)
+}
+
+// buildWarmImage builds the image of a script. Preloading is optional, but can exceed a limit of the import, or fail after it
+// has changed a library's state. The module is then imported once more, without it.
+func (c *compiler) buildWarmImage(b *imageBuild, m *Module) error {
+	err := c.buildImage(b)
+	if err == nil || !b.preloadFailed {
+		return err
+	}
+	c.h.log.Info("failed to preload the libraries of a module, importing it without", "module", m.Name, "namespace", m.Namespace)
+	if err := errors.Join(rewind(b.archive), os.RemoveAll(b.dir), os.Mkdir(b.dir, 0o700)); err != nil {
+		return err
+	}
+	b.cold = true
+	return c.buildImage(b)
 }
 
 // openArchive opens the source archive of a module. If it has parts, it joins them in the folder tmp.
@@ -276,8 +298,13 @@ func (p *proc) load(b *imageBuild, out *os.File) ([]byte, error) {
 	if err := errors.Join(p.pass(b.archive), p.pass(out)); err != nil {
 		return nil, err
 	}
-	r, err := p.attempt(text, frame.Attempt{Seq: 1, Load: true, Input: b.env.JSON(), Timeout: int64(b.within), CPU: int64(b.cpu), MaxOutput: frame.SoftFrame / 2})
+	input := b.env.JSON()
+	if b.cold {
+		input = withMember(input, "=cold", []byte("true"))
+	}
+	r, err := p.attempt(text, frame.Attempt{Seq: 1, Load: true, Input: input, Timeout: int64(b.within), CPU: int64(b.cpu), MaxOutput: frame.SoftFrame / 2})
 	if err != nil {
+		b.preloadFailed = r != nil && bytes.Contains(r.Tail, []byte(preloadNotice))
 		return nil, err
 	}
 	m, err := frame.DecodeImage(r.Output)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"time"
 )
 
@@ -30,13 +31,17 @@ func (e *Environment) WithImport(id string, settings json.RawMessage) *Environme
 	if id == "" {
 		return e
 	}
-	text := append([]byte(`{"=import":`), settings...)
-	if members := bytes.TrimPrefix(e.text, []byte("{")); members[0] == '"' {
-		text = append(append(text, ','), members...)
-	} else {
-		text = append(text, '}')
-	}
+	text := withMember(e.text, "=import", settings)
 	return &Environment{text: text, digest: e.digest + id, secret: e.secret, isDAGs: true}
+}
+
+// withMember returns a JSON object with a further member. The object can be nil. No variable's name starts with "=".
+func withMember(object []byte, name string, value json.RawMessage) []byte {
+	text := fmt.Appendf(nil, "{%q:%s", name, value)
+	if members := bytes.TrimPrefix(object, []byte("{")); bytes.HasPrefix(members, []byte(`"`)) {
+		return append(append(text, ','), members...)
+	}
+	return append(text, '}')
 }
 
 // sentEnvironment is an Environment on its way to the node that imports the module.

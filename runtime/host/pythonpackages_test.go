@@ -35,7 +35,7 @@ func TestPythonPackages_areCompiledOnce(t *testing.T) {
 	}
 	created := []int{count()}
 	for version := 1; version <= 2; version++ {
-		text := fmt.Sprintf("import sys\nfrom importlib.machinery import SourceFileLoader\nimport shapes\nfrom windrow import task\nCOMPILED = 'get_code' in vars(SourceFileLoader)\n"+
+		text := fmt.Sprintf("from windrow._sandbox import _packages\nimport shapes\nfrom windrow import task\nCOMPILED = shapes.__file__ in _packages._codes\n"+
 			"@task\ndef sides() -> list[int]: return [shapes.SIDES, %d, COMPILED]\n", version)
 		m := sourceModule(t, source.Manifest{Language: "python", Entry: "job"}, map[string]string{"job.py": write("job.py", text), "site-packages/shapes.py": shapes})
 		if err := h.Compile(t.Context(), m); err != nil {

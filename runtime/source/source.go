@@ -58,6 +58,8 @@ type Manifest struct {
 	// Entry is the module to import ("shop.tasks") in Python, and the path of the file to
 	// load ("src/index.js") in JavaScript.
 	Entry string `json:"entry"`
+	// WarmUp names a Python function, such as "shop.warm:up", that runs once after the import. Attempts start from its effects.
+	WarmUp string `json:"warm_up,omitempty"`
 	// Report makes windrow_describe return a report for `windrow import` instead of the
 	// module's manifest: what runs as it is, and what does not. A node refuses the upload, because a report is no manifest.
 	Report bool `json:"report,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"strconv"
 
 	"github.com/windrow-dev/windrow/runtime/source"
@@ -21,7 +22,11 @@ type moduleSettings struct {
 	OptionalPrograms []string       `json:"-" toml:"optional-programs"`
 	OptionalHosts    []string       `json:"optional-hosts" toml:"optional-hosts"`
 	Connections      []string       `json:"-" toml:"connections"`
+	WarmUp           string         `json:"-" toml:"warm-up"`
 }
+
+// functionPath matches the name of a Python function with its module, as in an entry point.
+var functionPath = regexp.MustCompile(`^[\pL\pN_]+(\.[\pL\pN_]+)*:[\pL\pN_]+(\.[\pL\pN_]+)*$`)
 
 // settingsFolder returns the folder whose [tool.windrow] applies to the project p in dir. If the project has none, it is
 // that of the folder around it that lists the dependencies.
@@ -49,7 +54,10 @@ func addSettings(m *source.Manifest, dir string) error {
 	if err != nil {
 		return err
 	}
-	m.Connections = s.Connections
+	if s.WarmUp != "" && !functionPath.MatchString(s.WarmUp) {
+		return fmt.Errorf(`%s: warm-up is %q, which does not name a function: write it as "module:function", such as "shop.tasks:warm_up"`, file, s.WarmUp)
+	}
+	m.Connections, m.WarmUp = s.Connections, s.WarmUp
 	m.OptionalPrograms, m.OptionalHosts = s.OptionalPrograms, s.OptionalHosts
 	hosts, isList := s.Network.([]any)
 	if !isList && s.Network != nil {

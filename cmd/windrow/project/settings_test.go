@@ -36,3 +36,14 @@ func TestAddSettings_readsTheEnvironment(t *testing.T) {
 		t.Errorf("a list gives %v", err)
 	}
 }
+
+func TestAddSettings_readsTheWarmUp(t *testing.T) {
+	m, err := manifestWith(t, Python, pyprojectFile, "[tool.windrow]\nwarm-up = 'shop.tasks:warm_up'")
+	if err != nil || m.WarmUp != "shop.tasks:warm_up" {
+		t.Errorf("got %q, %v", m.WarmUp, err)
+	}
+	_, err = manifestWith(t, Python, pyprojectFile, "[tool.windrow]\nwarm-up = 'shop.tasks.warm_up'")
+	if err == nil || !strings.Contains(err.Error(), `"module:function"`) {
+		t.Errorf("a name without a colon gives %v", err)
+	}
+}

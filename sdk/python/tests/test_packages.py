@@ -1,5 +1,6 @@
 """Tests how packages are compiled before a module imports them."""
 
+import importlib.machinery
 import os
 import sys
 import tempfile
@@ -22,6 +23,47 @@ _FILES = {
 
 
 class Packages(unittest.TestCase):
+    def setUp(self):
+        loader = importlib.machinery.SourceFileLoader
+        self.patch(mock.patch.object(loader, "get_code", loader.get_code))
+        self.patch(mock.patch.dict(_packages._bytecode, clear=True))
+        self.patch(mock.patch.dict(sys.modules))
+
+    def patch(self, patcher):
+        patcher.start()
+        self.addCleanup(patcher.stop)
+
+    def install(self, files):
+        """Writes files into a folder of packages, and returns it."""
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        for name, text in files.items():
+            Path(folder.name, name).parent.mkdir(parents=True, exist_ok=True)
+            Path(folder.name, name).write_text(text)
+        self.patch(mock.patch.object(_packages, "FOLDER", folder.name))
+        self.patch(mock.patch.object(sys, "path", [folder.name, *sys.path]))
+        return folder.name
+
+    def test_attempts_import_other_files_without_compiling(self):
+        folder = self.install({"kit/__init__.py": "", "kit/late.py": "VALUE = 1", "kit/edited.py": "VALUE = 1"})
+        _packages.compile_all(["kit"])
+        _packages.use()
+        _packages.end_import()
+        Path(folder, "kit/edited.py").write_text("VALUE = 2")
+        with mock.patch("builtins.compile", wraps=compile) as compiler:
+            self.assertEqual(importlib.import_module("kit.late").VALUE, 1)
+            compiler.assert_not_called()
+            self.assertEqual(importlib.import_module("kit.edited").VALUE, 2)
+
+    def test_bytecode_is_limited_and_begins_near_the_imports(self):
+        names = ["kit/__init__.py", "kit/near.py", "kit/deep/far.py", "kit/tests/a.py", "unused/__init__.py"]
+        folder = self.install(dict.fromkeys(names, "VALUE = 1\n"))
+        with mock.patch.object(_packages, "_MAX_PACKAGE_SOURCE", 25):
+            _packages.compile_all(["kit"])
+        stored = {str(Path(file).relative_to(folder)) for file in _packages._bytecode}
+        _packages.end_import()
+        self.assertEqual(stored, {"kit/near.py", "kit/deep/far.py"})
+
     def test_compiles_what_an_import_needs(self):
         with tempfile.TemporaryDirectory() as folder, mock.patch.object(_packages, "FOLDER", folder):
             for name, text in _FILES.items():
@@ -40,7 +82,7 @@ class Packages(unittest.TestCase):
 
                 self.assertEqual(shapes.Circle().area(), 3)
             finally:
-                _packages.forget()
+                _packages.end_import()
                 sys.path.remove(folder)
 
     def test_runs_what_python_runs_at_its_start(self):

@@ -13,12 +13,11 @@ from typing import Any, NoReturn
 
 import _windrow
 
-from . import _entry
+from . import _entry, _preload
 from ._checks import _blockers, _connects, _environment, _missing, _settings, _unimported
 from ._errors import DefinitionError, Fatal
 from ._sandbox import (
     _failure,
-    _libraries,
     _log,
     _manifest,
     _packages,
@@ -34,6 +33,7 @@ from ._tasks import _host, _interrupt, _wait
 from ._tasks._task import Task, tasks
 
 _SOURCE = "/app/windrow.json"
+_PROFILE_REQUEST = "/tmp/windrow-profile.request"  # a file of the call, from `windrow task run --profile`
 _IMPORT_THRESHOLD = 1_000_001  # of the garbage collector, because an import keeps most of its objects
 
 _host.call = _windrow.call
@@ -56,7 +56,7 @@ def load() -> int:
         _packages.compile_all(source["packages"])
         return 0
     filled = json.loads(_host.call(_host.ENV, b"") or b"{}")
-    settings = filled.pop("=import", None)
+    settings, is_cold = filled.pop("=import", None), filled.pop("=cold", False)
     _environment.load(source.get("env", {}), filled)
     _for_all_tasks[:] = [f"connection:{name}" for name in source.get("connections", ())]
     _packages.use()
@@ -77,6 +77,8 @@ def load() -> int:
             _runner = _entry.load_dags(os.path.dirname(_SOURCE), source["airflow"], settings)
         else:
             _load(source["entry"])
+        if source.get("warm_up"):
+            _preload.call_warm_up(source["warm_up"])
         _sentry.finish()
         _for_all_tasks.extend(
             f"optional-host:{name}" for name in _sentry.hosts
@@ -86,17 +88,18 @@ def load() -> int:
             task.signature  # noqa: B018 prepares the conversion of its arguments
         if any(task.is_async for task in tasks.values()):
             _prepare_loop()
+        if not is_cold and not _preload.run():
+            return 1
     except BaseException as e:
         return _failure.report(_settings.explain(e) or e)
     finally:
         if gc.get_threshold()[0] == _IMPORT_THRESHOLD:  # or the module has chosen its own
             gc.set_threshold(*usual)
-        _packages.forget()
+        _packages.end_import()
         _process.end_import()
         _refusal.failure = None  # that of a warm-up
         _renew.find()
         _environment.stop_watching()
-    _libraries.warm()
     _freeze_objects()
     return 0
 
@@ -109,7 +112,7 @@ def _load_report(entry: str) -> int:
     _runner = _report
     _site.run(_packages.FOLDER)
     _report.load(entry)
-    _packages.forget()
+    _packages.end_import()
     return 0
 
 
@@ -253,7 +256,12 @@ def run() -> int:
             _shared_files.load()
         if shares:
             _wait.around.append(_shared_files.exchanged)
-        status = int(_runner.run(envelope))
+        if has_files and os.path.exists(_PROFILE_REQUEST):
+            from ._sandbox import _profile
+
+            status = int(_profile.run(lambda: _runner.run(envelope)))
+        else:
+            status = int(_runner.run(envelope))
         if status == 0:
             _process.end_attempt()
         for check in _refusal.final_checks:  # also before a retry, which can succeed

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import importlib.abc
 import importlib.machinery
 import socket
 import sys
 import types
+from collections.abc import Iterator
 from typing import Any
 
 from .._standins import _refusal, _unavailable
@@ -18,6 +20,19 @@ _DRIVERS = {"psycopg2": "_connect", "psycopg.waiting": "wait_conn"}
 
 _places: dict[str, str] = {}
 """The lines that have tried, each with the module whose import has led there."""
+
+_unreported: list[list[object]] = []
+"""The lists of the active blocks of ``unreported``."""
+
+
+@contextlib.contextmanager
+def unreported() -> Iterator[list[object]]:
+    """Yields a list that gets an item for each try to connect. These cause no warning, because the caller discards their effects."""
+    _unreported.append([])
+    try:
+        yield _unreported[-1]
+    finally:
+        _unreported.pop()
 
 
 def watch() -> None:
@@ -39,7 +54,9 @@ def warnings() -> list[str]:
 def _noting(connect: Any) -> Any:
     @functools.wraps(connect)
     def noted(*args: Any, **options: Any) -> Any:
-        if not _refusal.in_attempt:
+        if _unreported:
+            _unreported[-1].append(connect)
+        elif not _refusal.in_attempt:
             _note()
         return connect(*args, **options)
 

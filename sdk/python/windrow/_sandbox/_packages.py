@@ -2,17 +2,21 @@
 
 The host keeps an image of the memory after this, and imports each version of the module from there. No code of the packages runs here,
 so the image depends on nothing but their files. The host can add the module's own files, which later versions use unless they have changed.
+
+Files that the import does not need are kept as bytecode, because an attempt that imports one would otherwise compile it each time.
 """
 
 from __future__ import annotations
 
 import hashlib
 import importlib.machinery
+import marshal
 import os
 import re
 import shutil
 import sys
 import types
+import warnings
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -61,6 +65,16 @@ _codes: dict[str, types.CodeType] = {}
 _digests: dict[str, bytes] = {}
 """Those of the sources of the module's own files."""
 
+_bytecode: dict[str, tuple[bytes, bytes]] = {}
+"""The files that have not been imported, each with the digest of its source and its marshalled code."""
+
+# These limit the source that is compiled although nothing is known to import it, in bytes. A MiB takes about a second.
+_MAX_PACKAGE_SOURCE = 4 << 20  # once for each set of packages
+_MAX_OWN_SOURCE = 1 << 20  # at each upload
+
+_UNUSED_DISTANCE = 3  # a package that nothing imports ranks like a folder this deep in one that is used
+_NOT_FOR_TASKS = frozenset({"tests", "test", "migrations"})
+
 
 def compile_all(names: Iterable[str]) -> None:
     """Compiles modules of packages, what they import themselves, and the parts of this SDK for them."""
@@ -69,7 +83,7 @@ def compile_all(names: Iterable[str]) -> None:
         for path in (os.path.join(folder, file) for file in files):
             file = path.removeprefix(_EARLIER)
             if code := _compile(path, file):
-                _digests[file] = _digest(path)
+                _codes[file], _digests[file] = code, _digest(path)
                 waiting += _named(code) if "settings" in file else ()
     shutil.rmtree(_EARLIER, ignore_errors=True)
     while waiting:
@@ -87,6 +101,7 @@ def compile_all(names: Iterable[str]) -> None:
         waiting += _LATER.get(name, ()) if os.path.exists(path) or os.path.exists(file) else ()
         if not os.path.isfile(file) or not (code := _compile(file, file)):
             continue
+        _codes[file] = code
         waiting += _imports(code, name if is_package else parent)
         if "settings" in name:
             waiting += _named(code)
@@ -96,16 +111,56 @@ def compile_all(names: Iterable[str]) -> None:
             waiting += (
                 [f"{name}.{inner}" for inner in _OF_DJANGO] if os.path.isdir(os.path.join(FOLDER, "django")) else ()
             )
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        _store_bytecode([FOLDER], set(_codes), _MAX_PACKAGE_SOURCE)
+
+
+def store_own_bytecode() -> None:
+    """Compiles the files that the import has left out. That includes packages if they were too few for an image of their own."""
+    has_image = any(file.startswith(FOLDER) for file in _codes)
+    folders = [folder for folder in sys.path if folder.startswith("/") and _is_own(folder)]
+    used = _imported()
+    used |= set(filter(_is_current, _codes.keys() - used))
+    _store_bytecode(folders if has_image else [*folders, FOLDER], used, _MAX_OWN_SOURCE)
+
+
+def _is_own(folder: str) -> bool:
+    return not f"{folder}/".startswith((f"{FOLDER}/", f"{_SDK}/", "/lib/"))
+
+
+def _imported() -> set[str]:
+    """Returns the files of the imported modules. It avoids their attributes, which would load lazy ones."""
+    modules = [module for module in sys.modules.values() if type(module) is types.ModuleType]
+    return {file for module in modules if isinstance(file := vars(module).get("__file__"), str)}
+
+
+def _store_bytecode(roots: list[str], used: set[str], limit: int) -> None:
+    """Compiles the files below some folders that are not in use, up to a number of bytes. Neighbours of used files come first."""
+    distances = {os.path.dirname(file): 0 for file in used}  # in folders
+    files = set()
+    for root in roots:
+        for folder, inner, names in os.walk(root):
+            inner[:] = [name for name in inner if name.isidentifier() and name not in _NOT_FOR_TASKS]
+            distance = distances.setdefault(folder, distances.get(os.path.dirname(folder), 0) + 1)
+            if os.path.dirname(folder) == FOLDER and distance:
+                distance = distances[folder] = _UNUSED_DISTANCE
+            files |= {(distance, os.path.join(folder, name)) for name in names if name.endswith(".py")}
+    sized = [(distance, os.path.getsize(file), file) for distance, file in files if file not in used]
+    for _, size, file in sorted(sized):
+        if size <= limit and file not in _bytecode:
+            limit -= size
+            if code := _compile(file, file):
+                _bytecode[file] = _digest(file), marshal.dumps(code)
 
 
 def _compile(path: str, file: str) -> types.CodeType | None:
     """Compiles the source at a path, for the import of a file."""
     with open(path, "rb") as source:
         try:
-            _codes[file] = compile(source.read(), file, "exec", dont_inherit=True)
-        except (SyntaxError, ValueError):  # the import reports it, if there is one
+            return compile(source.read(), file, "exec", dont_inherit=True)
+        except (SyntaxError, ValueError, RecursionError, MemoryError):  # the import reports it, if there is one
             return None
-    return _codes[file]
 
 
 def _digest(path: str) -> bytes:
@@ -140,23 +195,30 @@ def _imports(code: types.CodeType, package: str) -> Iterator[str]:
             yield from _imports(value, package)
 
 
+def _is_current(file: str) -> bool:
+    return file not in _digests or (os.path.isfile(file) and _digests[file] == _digest(file))
+
+
 def _get_code(self: Any, fullname: str) -> Any:
-    is_current = self.path not in _digests or _digests[self.path] == _digest(self.path)
-    return (is_current and _codes.get(self.path)) or super(importlib.machinery.SourceFileLoader, self).get_code(
-        fullname
-    )
+    loader = importlib.machinery.SourceFileLoader
+    if type(self).source_to_code is loader.source_to_code:  # some subclasses rewrite the code, such as typeguard's
+        if self.path in _codes and _is_current(self.path):
+            return _codes[self.path]
+        digest, stored = _bytecode.get(self.path, (b"", b""))
+        if stored and digest == hashlib.blake2s(self.get_data(self.path)).digest():
+            return marshal.loads(stored)
+    return super(loader, self).get_code(fullname)
 
 
 def use() -> None:
     """Lets imports use the compiled modules."""
-    if _codes:
-        importlib.machinery.SourceFileLoader.get_code = _get_code  # type: ignore[method-assign]
+    importlib.machinery.SourceFileLoader.get_code = _get_code  # type: ignore[method-assign]
 
 
-def forget() -> None:
-    """Ends the use of compiled modules."""
-    if _codes:
-        _codes.clear()
-        _digests.clear()
-    if "get_code" in vars(importlib.machinery.SourceFileLoader):
-        del importlib.machinery.SourceFileLoader.get_code
+def end_import() -> None:
+    """Turns the compiled modules that were not imported into bytecode, which needs less memory, and drops the others."""
+    for file in _codes.keys() - _imported():
+        if os.path.isfile(file) and _is_current(file):
+            _bytecode[file] = _digest(file), marshal.dumps(_codes[file])
+    _codes.clear()
+    _digests.clear()

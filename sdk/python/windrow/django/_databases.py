@@ -22,7 +22,6 @@ faults: list[str] = []
 """What the project must change before its tasks can use its databases."""
 
 _AWS = "aws"  # the hosts of AWS depend on the bucket and the region
-_WARM_LANGUAGES = 5  # with more, reading all would slow down each upload
 _WARM_MODELS = 10  # after which the interpreter has adapted the code of queries
 _NO_FILES = (
     "tasks cannot use the SQLite file of DATABASES[{!r}], because each runs in its own sandbox: use PostgreSQL or MySQL"
@@ -158,11 +157,9 @@ def _warm_model(model: Any) -> None:
 
 
 def _warm_services() -> None:
-    """Prepares caches, storages, mail, templates and translations. None of them connects."""
+    """Prepares the backends for caches, storages and mail. None of them connects."""
     from django.conf import settings
     from django.core.cache import caches
-    from django.template import engines
-    from django.utils import translation
     from django.utils.module_loading import import_string
 
     for alias in settings.CACHES:
@@ -171,12 +168,3 @@ def _warm_services() -> None:
     for each in (*_mailers(), *settings.STORAGES.values()):
         with contextlib.suppress(Exception):
             import_string(each["BACKEND"])
-    with contextlib.suppress(Exception):
-        for engine in engines.all():
-            engine.from_string("{% if 1 %}{{ 1 }}{% endif %}").render({})
-            engine.engine.template_loaders  # noqa: B018 are created when they are used
-    if settings.USE_I18N:
-        languages = dict(settings.LANGUAGES) if settings.is_overridden("LANGUAGES") else {}
-        for language in {settings.LANGUAGE_CODE, *(languages if len(languages) <= _WARM_LANGUAGES else ())}:
-            with contextlib.suppress(Exception), translation.override(language):
-                translation.gettext("Yes")

@@ -12,13 +12,33 @@ from typing import Any
 _ROUNDS = 20  # after which the interpreter has adapted the code
 
 
-def warm() -> None:
-    """Runs the parts of a connect or a request that need no server."""
-    for name, prepare in (("psycopg2", _psycopg2), ("psycopg", _psycopg), ("requests", _requests)):
+def preload() -> None:
+    """Runs the parts of a connect, a request or a conversion that need no server."""
+    _sqlalchemy()
+    for name, prepare, rounds in (
+        ("psycopg2", _psycopg2, _ROUNDS),
+        ("psycopg", _psycopg, _ROUNDS),
+        ("requests", _requests, _ROUNDS),
+        ("markdown", _markdown, 1),
+    ):
         if name in sys.modules:
             with contextlib.suppress(Exception):  # a module of the user can have this name
-                for _ in range(_ROUNDS):
+                for _ in range(rounds):
                     prepare(sys.modules[name])
+
+
+def _sqlalchemy() -> None:
+    """Configures the mappers. It raises an exception if a relationship names a model that only a task imports. The mappers
+    remember that failure, so it must not be suppressed.
+    """
+    if configure := getattr(sys.modules.get("sqlalchemy.orm"), "configure_mappers", None):
+        configure()
+
+
+def _markdown(markdown: Any) -> None:
+    """Loads the usual extensions. Finding one by its name reads the metadata of all packages."""
+    text = "# A\n\n*b* `c` [d](https://example.com) <i>e</i>\n\n- f\n\n> g"
+    markdown.markdown(text, extensions=["extra", "nl2br", "sane_lists"])
 
 
 def _psycopg2(driver: Any) -> None:
@@ -55,7 +75,7 @@ def _requests(requests: Any) -> None:
     steps = (requests.Session.request, requests.Session.send, requests.adapters.HTTPAdapter.send)
     below = (urllib3.HTTPConnectionPool.urlopen, connection.__base__.putrequest, connection.__base__.getresponse)
     for step in (*steps, *below):  # Sentry and others wrap them, and would record these requests
-        if type(step) is not type(warm) or step.__globals__["__name__"].partition(".")[0] not in (
+        if type(step) is not type(preload) or step.__globals__["__name__"].partition(".")[0] not in (
             "requests",
             "urllib3",
             "http",
