@@ -81,6 +81,7 @@ nav:
       - The sandbox: sandbox.md
   - Guides:
       - Tasks in Python: python.md
+      - Making Python tasks faster: python-performance.md
       - Python packages: python-packages.md
       - Which packages work: which-packages.md
       - Tasks in JavaScript: javascript.md

@@ -14,10 +14,11 @@ import (
 
 // Delivery says what a command does with the outcome of a task.
 type Delivery struct {
-	Logs   bool   // print the log while the task runs
-	Raw    bool   // print a string result without quotes
-	Stdout bool   // print the exact stdout instead of the result, also after a failure
-	Save   string // folder for the outputs; empty to save none
+	Logs    bool   // print the log while the task runs
+	Raw     bool   // print a string result without quotes
+	Stdout  bool   // print the exact stdout instead of the result, also after a failure
+	Save    string // folder for the outputs; empty to save none
+	Profile string // file for the task's profile; empty unless its call has requested one
 }
 
 // SaveOutputs writes the outputs of a task into a folder. read copies the content of one. The task has chosen the names, so

@@ -47,6 +47,12 @@ and message if the task fails. If you interrupt the command, the task continues.
 			if err != nil {
 				return err
 			}
+			if delivery.Profile != "" {
+				delivery.Logs = true // the summary is in the log
+				if err := requestProfile(cmd.Context(), c, &call); err != nil {
+					return err
+				}
+			}
 			s, err := callargs.Submit(cmd.Context(), c, call)
 			if err != nil {
 				return err
@@ -56,6 +62,7 @@ and message if the task fails. If you interrupt the command, the task continues.
 	}
 	flags.AddArguments(cmd)
 	addAwaitFlags(cmd, &delivery)
+	cmd.Flags().StringVar(&delivery.Profile, "profile", "", "show where a Python task spends its time, and save the profile in `FILE`")
 	flags.AddOptions(g.app, cmd, wire.ScopeCall)
 	callargs.HelpWithParameters(g.app, cmd, callargs.FindTask)
 	return cmd
@@ -91,6 +98,11 @@ func Await(ctx context.Context, a *cli.App, c *windrow.Client, id string, d cli.
 	finish()
 	if err != nil {
 		return &cli.WaitError{ID: id, Err: err}
+	}
+	if d.Profile != "" {
+		if err := saveProfile(ctx, a, c, t, d.Profile); err != nil {
+			return err
+		}
 	}
 	if err := saveOutputs(ctx, a, c, t, d.Save); err != nil {
 		return err

@@ -83,12 +83,14 @@ func TestPython(t *testing.T) {
 	t.Run("files", func(t *testing.T) { checkSharedFiles(t, c) })
 	t.Run("waits", func(t *testing.T) { checkWaits(t, c) })
 	t.Run("pydantic", func(t *testing.T) { checkPydantic(t, c) })
+	t.Run("profile", func(t *testing.T) { checkProfile(t, n) })
 	t.Run("nightly", func(t *testing.T) { checkNightlyPipeline(t, n) }) // it kills the node
 	for name, check := range map[string]func(*testing.T){               // order: they run in parallel
 		"bookshop": func(t *testing.T) { checkBookshop(t, n) },
 		"Celery":   func(t *testing.T) { checkCelery(t, n) },
 		"Django":   func(t *testing.T) { checkDjango(t, c) },
 		"accounts": func(t *testing.T) { checkAsyncSessions(t, c) },
+		"preload":  func(t *testing.T) { checkPreloading(t, n) },
 		"guide": func(t *testing.T) {
 			docs.Check(t, n, "docs/python.md", "# Tasks in Python", "## Arguments and results")
 		},
