@@ -452,10 +452,10 @@ bench: bench-celery build ## compare real work with Celery, then run all other b
 	@./tools/bench.sh $(BENCHTIME) $(BENCHCOUNT)
 
 .PHONY: bench-celery
-bench-celery: python ## run one application on Windrow and on Celery, in turns (needs PYTHON, Redis and PostgreSQL); ROUNDS and ONLY select
+bench-celery: programs ## run the same applications on Windrow and on Celery, in turns (needs PYTHON, Redis and PostgreSQL); ROUNDS and ONLY select
 	@[ -x bin/tools/bench/bin/pip ] || $(PYTHON) -m venv bin/tools/bench
 	@bin/tools/bench/bin/pip install --quiet --requirement test/bench/celery/requirements.txt
-	@go test ./test/bench/celery -count 1 -v -timeout 1h -args -python "$(CURDIR)/bin/tools/bench/bin/python3" -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
+	@go test ./test/bench/celery -count 1 -v -timeout 1h -args -bin "$(CURDIR)/bin/windrowd" -python "$(CURDIR)/bin/tools/bench/bin/python3" -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
 
 .PHONY: celery-tests
 celery-tests: programs ## run Celery's own integration tests against a node; TESTS selects some

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# bench-compare.sh COMMIT [FLAG …]: builds windrowd from another commit and
+# bench-compare.sh COMMIT [FLAG …]: builds windrowd from another commit, once, and
 # measures it alternately with bin/windrowd. The flags are those of
 # test/bench/endtoend.
 set -euo pipefail
@@ -8,12 +8,17 @@ if [ -z "${1:-}" ]; then
 	echo "usage: make bench-compare BASE=COMMIT [COMPAREFLAGS='-rounds 5 -only idle,drain']" >&2
 	exit 2
 fi
-commit=$(git rev-parse --verify --short "$1^{commit}")
+commit=$(git rev-parse --verify --short=12 "$1^{commit}")
 shift
-source=$(mktemp -d)
-trap 'rm -rf "$source"' EXIT
-git archive "$commit" | tar -x -C "$source"
-echo "building windrowd of $commit"
-# Its own Makefile applies its own patches for wazero.
-GOFLAGS='' make -C "$source" VERSION="$commit" programs
-go test ./test/bench/endtoend -count 1 -v -timeout 6h -args -bin "$PWD/bin/windrowd" -base "$source/bin/windrowd" "$@"
+base=$PWD/bin/base/$commit/windrowd
+if [ ! -x "$base" ]; then
+	source=$(mktemp -d)
+	trap 'rm -rf "$source"' EXIT
+	git archive "$commit" | tar -x -C "$source"
+	echo "building windrowd of $commit"
+	# Its own Makefile applies its own patches for wazero.
+	GOFLAGS='' make -C "$source" VERSION="$commit" programs
+	mkdir -p "$(dirname "$base")"
+	mv "$source/bin/windrowd" "$base"
+fi
+go test ./test/bench/endtoend -count 1 -v -timeout 6h -args -bin "$PWD/bin/windrowd" -base "$base" "$@"

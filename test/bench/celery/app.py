@@ -90,10 +90,10 @@ def run_chord():
 
 MEASURES = {
     "compute": lambda: compute.delay().get(),
-    "invoices": lambda: rate(300, invoice),
-    "queries": lambda: rate(1500, look),
-    "request": lambda: rate(1000, fetch, "/"),
-    "slow": lambda: rate(1000, fetch, "/slow"),
+    "invoices": lambda: rate(150, invoice),
+    "queries": lambda: rate(500, look),
+    "request": lambda: rate(500, fetch, "/"),
+    "slow": lambda: rate(3000, fetch, "/slow"),
     "group": run_group,
     "chord": run_chord,
     "submit": submit,

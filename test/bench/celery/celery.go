@@ -85,6 +85,9 @@ func (w *Worker) Values(argument string) ([]float64, error) {
 	return values, nil
 }
 
+// Pids returns the process ids of the worker and of its Redis.
+func (w *Worker) Pids() []int { return []int{w.worker.Process.Pid, w.redis.Process.Pid} }
+
 // Stop ends the processes. The worker has processes of its own.
 func (w *Worker) Stop() {
 	if w.worker != nil && w.worker.Process != nil {

@@ -123,6 +123,3 @@ def best(rounds=12):
             function()
             times.setdefault(function, []).append((time.perf_counter() - begun) * 1000)
     return [min(each) for each in times.values()]
-
-
-best(1)  # a warm-up, which all attempts inherit

@@ -10,6 +10,7 @@
 //	make bench-endtoend BENCHFLAGS='-only finished'
 //	make bench-endtoend BENCHFLAGS='-only later,fair,rates,keys'
 //	make bench-endtoend BENCHFLAGS='-only traces'
+//	make bench-endtoend BENCHFLAGS='-only push,sandboxes,waiting'    needs pip, and root for the memory
 //	make bench-compare BASE=COMMIT      alternates with another build of windrowd
 package endtoend
 
@@ -53,6 +54,9 @@ var measures = []measure{
 	{name: "idle3", aim: "–", run: idle3},
 	{name: "drain3", aim: "≥ 20,000/s", run: drain3},
 	{name: "failover", aim: "≤ 2 s", run: failover},
+	{name: "push", aim: "–", run: firstPush, seldom: true},
+	{name: "sandboxes", aim: "≤ 8 MiB", run: sandboxes, seldom: true},
+	{name: "waiting", aim: "–", run: waiting, seldom: true},
 	{name: "million", aim: "–", run: million, seldom: true},
 	{name: "finished", aim: "–", run: finished, seldom: true},
 	{name: "later", aim: "–", run: laterOf, seldom: true},
@@ -95,6 +99,7 @@ type bench struct {
 	order   []string
 	figures map[string]*figure
 	nodes   []*node
+	python  *node // has a Python application, and outlives the rounds; nil before the first one that needs it
 }
 
 // figure contains the values of all rounds.
