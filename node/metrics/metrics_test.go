@@ -116,9 +116,9 @@ func TestQuotasOfManyNamespaces_areBounded(t *testing.T) {
 // -update, it writes the file.
 func TestDocs_areCurrent(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("# Metrics\n\nEach node provides metrics for Prometheus at `/metrics`:\n\n```sh\ncurl -s http://127.0.0.1:8080/metrics | grep windrow_queue\n```\n\n" +
-		"Existing names and labels do not change; new ones can be added. " +
-		"The usual metrics of Go and of the process\n(`go_…`, `process_…`) are included, too.\n\n| Metric | Kind | Labels | Meaning |\n| --- | --- | --- | --- |\n")
+	b.WriteString("# Metrics\n\nEvery node exposes Prometheus metrics at `/metrics`:\n\n```sh\ncurl -s http://127.0.0.1:8080/metrics | grep windrow_queue\n```\n\n" +
+		"Metric names and labels are stable, although new ones may be added. " +
+		"You also get the standard Go and process metrics\n(`go_…`, `process_…`).\n\n| Metric | Kind | Labels | Meaning |\n| --- | --- | --- | --- |\n")
 	for _, m := range List {
 		labels := "–"
 		if len(m.Labels) > 0 {

@@ -35,10 +35,10 @@ func TestReferenceIsCurrent(t *testing.T) {
 // reference generates docs/configuration.md from the flags.
 func reference() string {
 	var b strings.Builder
-	b.WriteString(`# Configuration of windrowd
+	b.WriteString(`# Configuring windrowd
 
-` + "`windrowd`" + ` needs no configuration. Without options it starts a single node on ` + "`127.0.0.1:8080`" + `, which stores its
-data in ` + "`./windrow-data`" + `. You can set each option in three ways:
+` + "`windrowd`" + ` works without any configuration. By default, it starts a single node on ` + "`127.0.0.1:8080`" + ` and stores its
+data in ` + "`./windrow-data`" + `. You can set any option with a flag, an environment variable or a YAML file:
 
 ` + "```sh" + `
 windrowd --data-dir /var/lib/windrow
@@ -53,10 +53,10 @@ http_addr: 10.0.0.1:8080
 join: [10.0.0.1:8090, 10.0.0.2:8090, 10.0.0.3:8090]
 ` + "```" + `
 
-Flags override variables, and variables override the file. Write durations as ` + "`30s`, `5m`, `24h`" + `, and sizes as
-` + "`64MiB`" + ` or in bytes. Separate the values of a list by commas.
+Flags override environment variables, which override the file. Write durations like ` + "`30s`, `5m`, `24h`" + `, and sizes like
+` + "`64MiB`" + ` or as a number of bytes. Separate list items with commas.
 
-| Flag | Key in the file | Variable | Default | Meaning |
+| Flag | Config key | Environment variable | Default | Description |
 | --- | --- | --- | --- | --- |
 `)
 	New().VisitAll(func(f *pflag.Flag) {
@@ -77,7 +77,7 @@ Flags override variables, and variables override the file. Write durations as ` 
 | --- | --- |
 | 0 | stopped by SIGTERM or SIGINT |
 | 1 | error |
-| 2 | wrong option |
+| 2 | invalid option |
 `)
 	return b.String()
 }
