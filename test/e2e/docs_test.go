@@ -69,9 +69,10 @@ func TestReadme(t *testing.T) {
 
 	expect("Ctrl-C")
 	shell.Check("README.md", "## Run a workflow on a cluster", "## What you can rely on")
-	for _, guide := range []string{"modules", "tasks", "files", "durable-functions", "queues", "canvas", "workflows", "schedules", "backfills", "assets"} {
+	for _, guide := range []string{"modules", "tasks", "files", "durable-functions", "queues", "canvas", "workflows", "schedules", "assets"} {
 		shell.Check("docs/"+guide+".md", "## Try it with curl", "\n## ")
 	}
+	shell.Check("docs/backfills.md", "## Start a backfill with curl", "\n#")
 	fmt.Fprintln(keyboard)
 	expect("All nodes are running")
 	if err := cluster.Cancel(); err != nil {

@@ -1,4 +1,4 @@
-"""Runs the Python examples in docs/python.md and docs/testing.md."""
+"""Runs the Python examples in docs/python.md, docs/testing.md and docs/workflows.md."""
 
 import contextlib
 import importlib.util
@@ -10,7 +10,7 @@ import sys
 import types
 import unittest
 
-from windrow import testing
+from windrow import external, testing, workflow
 
 PAGE = pathlib.Path(__file__).parent / "../../../docs/python.md"
 
@@ -37,7 +37,6 @@ class Docs(unittest.TestCase):
         self.assertEqual(testing.run(modules["greet"], "Ada").result, "Hello, Ada!")
         self.assertEqual(testing.run(modules["total"], [1, 2, 3]).result, 14)
         self.assertEqual(testing.run(modules["fourth"], 3).result, 81)
-        self.assertEqual(list(modules["shop"].describe()["tasks"]), ["orders", "price", "report", "approve", "bill"])
         node = testing.Node(http={"github": lambda request: {"followers": len(request.path)}})
         self.assertEqual(node.run(modules["followers"], "ada").result, 10)
         stored = []
@@ -45,6 +44,25 @@ class Docs(unittest.TestCase):
         self.assertEqual(testing.Node(checkpoint=1000).run(modules["load"], [{}] * 1500).checkpoint, 2000)
         self.assertEqual(len(stored), 500)
         del sys.modules["job"]
+
+    def test_workflows_have_the_steps_of_their_yaml(self):
+        page = PAGE.with_name("workflows.md")
+        blocks = re.findall(r"```(python|yaml)\n(.*?)```", page.read_text(), re.DOTALL)
+        following = [text if language == "yaml" else "" for language, text in blocks[1:]] + [""]
+        pairs = [(text, yaml) for (language, text), yaml in zip(blocks, following) if language == "python"]
+        self.assertGreater(len(pairs), 10)
+        for i, (block, yaml) in enumerate(pairs):
+            with self.subTest(block):
+                module = sys.modules[f"workflows{i}"] = types.ModuleType(f"workflows{i}")
+                # Most examples leave out their imports and tasks.
+                tasks = {name: external(f"etl.{name}") for name in re.findall(r"task: etl\.(\w+)", page.read_text())}
+                vars(module).update(tasks, workflow=workflow)
+                exec(compile(block, f"{page}#{i}", "exec"), vars(module))
+                steps = list(getattr(module, re.findall(r"def (\w+)", block)[-1]).describe()["tasks"])
+                if yaml:
+                    self.assertCountEqual(steps, re.findall(r"^  (\w+):", yaml.partition("tasks:\n")[2], re.MULTILINE))
+                else:
+                    self.assertEqual(steps, ["shops", "import_orders", "count_orders", "approve", "mail"])
 
 
 if __name__ == "__main__":
