@@ -328,7 +328,7 @@ package-test: ## install the Debian package from bin/release/ in a container, an
 	@packaging/debian/test.sh
 
 .PHONY: company-test
-company-test: ## run the commands of docs/company.md on containers and time them (needs root, and make release)
+company-test: ## run the commands of docs/guides/production.md on containers and time them (needs root, and make release)
 	@packaging/company/test.py
 
 .PHONY: image-test
@@ -338,7 +338,7 @@ image-test: ## run the containers of the Compose file and of the Helm chart with
 	@python3 packaging/helm/test.py
 
 .PHONY: kubernetes-test
-kubernetes-test: ## run the commands of docs/kubernetes.md in a real Kubernetes (needs root, micromamba, and make release)
+kubernetes-test: ## run the commands of docs/guides/kubernetes.md in a real Kubernetes (needs root, micromamba, and make release)
 	@[ -d bin/kubernetes ] || micromamba create --yes --quiet --prefix bin/kubernetes --channel conda-forge $(KUBERNETES)
 	@KUBERNETES=bin/kubernetes packaging/kubernetes/test.py
 

@@ -14,7 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// told contains the text of docs/events.md for the event of each task state.
+// told contains the text of docs/reference/events.md for the event of each task state.
 // silent contains the reason for each state without an event.
 var told = map[queue.State]string{
 	queue.Pending: "The task waits for its start time, its turn, a limit or a slot. " +
@@ -31,7 +31,7 @@ var told = map[queue.State]string{
 	queue.UpstreamFailed: "In a run: the task cannot run because an upstream task failed.",
 }
 
-// runTold contains the text of docs/events.md for the event of each run state.
+// runTold contains the text of docs/reference/events.md for the event of each run state.
 var runTold = map[workflow.RunState]string{
 	workflow.Queued:    "A workflow run was accepted and waits for its turn.",
 	workflow.Running:   "The run was accepted, and its first tasks start.",
@@ -40,7 +40,7 @@ var runTold = map[workflow.RunState]string{
 	workflow.Cancelled: "The run was cancelled, and all of its tasks have ended.",
 }
 
-// scheduleTold contains the text of docs/events.md for the events of schedules.
+// scheduleTold contains the text of docs/reference/events.md for the events of schedules.
 var scheduleTold = map[entry.ScheduleEvent]string{
 	entry.EventFired:   "A run started, for a tick or by hand.",
 	entry.EventSkipped: "The rule in `overlap` skipped a tick. `run_id` is the run that is still running.",
@@ -53,9 +53,9 @@ var silent = map[queue.State]string{
 	queue.Removed: "of workflows, which this version has not",
 }
 
-const eventsFile = "../docs/events.md"
+const eventsFile = "../docs/reference/events.md"
 
-// TestEventsDoc compares docs/events.md with the states in the code and with
+// TestEventsDoc compares docs/reference/events.md with the states in the code and with
 // wire.Event.
 func TestEventsDoc(t *testing.T) {
 	var types strings.Builder

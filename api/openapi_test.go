@@ -137,9 +137,9 @@ func withJSONNames(text string, ofType bool, members map[string]string) string {
 	})
 }
 
-const docsFile = "../docs/api.md"
+const docsFile = "../docs/reference/api.md"
 
-// TestDocs compares the tables of docs/api.md with the code.
+// TestDocs compares the tables of docs/reference/api.md with the code.
 func TestDocs(t *testing.T) {
 	have, err := os.ReadFile(docsFile)
 	if err != nil {

@@ -114,7 +114,7 @@ func (n *Node) watchMembership() {
 		}
 		if reason := n.missing(); reason != "" && why.Due(reason) {
 			n.log.Warn("no leader: a majority of the servers is missing", "missing", reason,
-				"fix", "start the missing servers; if their data is lost, see \"Recover a lost majority\" in docs/cluster.md")
+				"fix", "start the missing servers; if their data is lost, see \"Recover a lost majority\" in docs/guides/cluster.md")
 		}
 	}
 }

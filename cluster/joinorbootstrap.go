@@ -300,7 +300,7 @@ func (n *Node) logNoCluster(g *bootstrapper, r *joinRound) {
 	switch {
 	case r.members > 0:
 		text = "waiting to be admitted to the cluster"
-		attrs = append(attrs, "fix", "if most of its servers have lost their data, see \"Recover a lost majority\" in docs/cluster.md")
+		attrs = append(attrs, "fix", "if most of its servers have lost their data, see \"Recover a lost majority\" in docs/guides/cluster.md")
 	case g.existing.Load():
 		text = "waiting for the existing cluster"
 		attrs = append(attrs, "fix", "start its servers and list them in --join. To create a new cluster instead, empty the data directory and restart this server")

@@ -17,7 +17,7 @@ func TestDebianConfig_hasValidOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reference, err := os.ReadFile(filepath.Join("..", "docs", "configuration.md"))
+	reference, err := os.ReadFile(filepath.Join("..", "docs", "reference", "configuration.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,14 +40,14 @@ build_programs() {
 }
 
 # windrowd_page writes the manual page of windrowd. Its options come from the table in
-# docs/configuration.md.
+# docs/reference/configuration.md.
 windrowd_page() {
 	cat packaging/debian/windrowd.8
 	awk -F ' [|] ' '/^[|] `--/ {
 		gsub(/`/, ""); sub(/^[|] /, ""); sub(/ [|]$/, "")
 		gsub(/\\/, "\\e"); gsub(/-/, "\\-")
 		printf ".TP\n\\fB%s\\fR (default %s)\n%s\n", $1, ($4 == "–" ? "none" : $4), $5
-	}' docs/configuration.md
+	}' docs/reference/configuration.md
 }
 
 # build_texts writes what is the same for all systems: licenses, shell completion and manual

@@ -9,7 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// connectionTable returns the table of docs/connections.md.
+// connectionTable returns the table of docs/guides/connections.md.
 func connectionTable() string {
 	var b strings.Builder
 	b.WriteString("| Type | Systems | Also accepted as type |\n| --- | --- | --- |\n")

@@ -136,7 +136,7 @@ func forSDKs(options []option) (task, call, retry []option) {
 	return task, call, retry
 }
 
-// optionTables returns the tables of docs/tasks.md.
+// optionTables returns the tables of docs/reference/options.md.
 func optionTables(options []option) string {
 	var shared, single strings.Builder
 	for _, o := range options {
@@ -146,7 +146,7 @@ func optionTables(options []option) string {
 		}
 		name := "`" + o.publicName() + "`"
 		if target := o.Tag.Get("docs"); target != "" {
-			name = "[" + name + "](" + target + ")"
+			name = "[" + name + "](../guides/" + target + ")"
 		}
 		if o.Alias != "" {
 			name += " or `" + o.Key + "`"

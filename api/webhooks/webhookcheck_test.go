@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// A webhook accepts every event type in docs/events.md.
+// A webhook accepts every event type in docs/reference/events.md.
 func TestWebhook_acceptsEveryEventType(t *testing.T) {
-	page, err := os.ReadFile("../../docs/events.md")
+	page, err := os.ReadFile("../../docs/reference/events.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,6 +24,6 @@ func TestWebhook_acceptsEveryEventType(t *testing.T) {
 		}
 	}
 	if count < 10 {
-		t.Errorf("docs/events.md has only %d types", count)
+		t.Errorf("docs/reference/events.md has only %d types", count)
 	}
 }

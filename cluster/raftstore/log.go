@@ -44,7 +44,7 @@ type Log struct {
 // RebuildAdvice tells the operator what to do about a server whose state cannot
 // be right.
 const RebuildAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
-	"If no other server has the data, see \"Recover a lost majority\" in docs/cluster.md"
+	"If no other server has the data, see \"Recover a lost majority\" in docs/guides/cluster.md"
 
 // logMark holds the number of bytes that were stored up to and including an
 // entry.

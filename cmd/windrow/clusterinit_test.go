@@ -39,7 +39,7 @@ func TestClusterInit_configuresAllNodes(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "jobs' cluster")
 	invoke(t, "", "cluster", "init", "--dir", dir, "n1=10.0.0.1,n1.example", "n2=10.0.0.2", "n3=fd00::3", "--worker", "01=w1.example").Want(t, cli.ExitOK)
 	token := strings.TrimSpace(clusterFile(t, dir, "admin.token"))
-	reference := clusterFile(t, "..", "..", "docs", "configuration.md")
+	reference := clusterFile(t, "..", "..", "docs", "reference", "configuration.md")
 	roots := x509.NewCertPool()
 	roots.AddCert(certificate(t, dir, "ca"))
 	for node, host := range map[string]string{"n1": "10.0.0.1", "n2": "10.0.0.2", "n3": "fd00::3", "01": "w1.example"} {

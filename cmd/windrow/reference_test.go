@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/clitest"
 )
 
-const referenceFile = "../../docs/cli.md"
+const referenceFile = "../../docs/reference/cli.md"
 
 // referenceHead is the beginning of the reference page.
 var referenceHead = strings.ReplaceAll(`# Command line reference
@@ -97,7 +97,7 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Error("docs/cli.md is out of date: run go generate ./cmd/windrow")
+		t.Error("docs/reference/cli.md is out of date: run go generate ./cmd/windrow")
 	}
 }
 

@@ -1,7 +1,7 @@
 // Package sharedfiles has the format in which files reach an attempt, and in which the steps of a workflow run share them.
 //
 // A layer contains what one attempt has changed. It is a sequence of changes, each a line of JSON that is followed by the
-// content of its file. The files of a run are the result of all its layers, in order. See docs/abi.md.
+// content of its file. The files of a run are the result of all its layers, in order. See docs/reference/abi.md.
 package sharedfiles
 
 import (

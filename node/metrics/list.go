@@ -1,5 +1,5 @@
 // Package metrics defines all metrics of a node. Their names are stable.
-// Prometheus reads them at /metrics, and docs/metrics.md is generated from
+// Prometheus reads them at /metrics, and docs/reference/metrics.md is generated from
 // them. Gauges are read on request. Counters are updated when an event occurs.
 package metrics
 

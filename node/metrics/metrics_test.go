@@ -13,9 +13,9 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-var update = flag.Bool("update", false, "write docs/metrics.md anew")
+var update = flag.Bool("update", false, "write docs/reference/metrics.md anew")
 
-const document = "../../docs/metrics.md"
+const document = "../../docs/reference/metrics.md"
 
 type source struct{ queues int }
 
@@ -112,7 +112,7 @@ func TestQuotasOfManyNamespaces_areBounded(t *testing.T) {
 	}
 }
 
-// TestDocs_areCurrent compares docs/metrics.md with the metrics. With
+// TestDocs_areCurrent compares docs/reference/metrics.md with the metrics. With
 // -update, it writes the file.
 func TestDocs_areCurrent(t *testing.T) {
 	var b strings.Builder
@@ -133,7 +133,7 @@ func TestDocs_areCurrent(t *testing.T) {
 	}
 	have, err := os.ReadFile(document)
 	if err != nil || string(have) != b.String() {
-		t.Errorf("docs/metrics.md is not the list as it is; run: go test ./node/metrics -update (%v)", err)
+		t.Errorf("docs/reference/metrics.md is not the list as it is; run: go test ./node/metrics -update (%v)", err)
 	}
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs all commands of docs/company.md, in order, on machines that are containers, and prints
+"""Runs all commands of docs/guides/production.md, in order, on machines that are containers, and prints
 the duration of each section.
 
 It installs the Debian package from bin/release. Needed: root, Debian, systemd-container,
@@ -175,7 +175,7 @@ def main() -> None:
     with contextlib.ExitStack() as cleanup:
         work = pathlib.Path(tempfile.mkdtemp(prefix="windrow-company-"))
         cleanup.callback(shutil.rmtree, work, ignore_errors=True)
-        took = follow((ROOT / "docs/company.md").read_text(), Company(work, cleanup), packages[0])
+        took = follow((ROOT / "docs/guides/production.md").read_text(), Company(work, cleanup), packages[0])
     print("\n   seconds")
     for heading, seconds in [*took, ("all", sum(s for _, s in took))]:
         print(f"{seconds:10.1f}  {heading}")

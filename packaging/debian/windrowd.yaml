@@ -11,13 +11,13 @@ auth: token
 http_addr: 127.0.0.1:8080
 raft_addr: 127.0.0.1:8090
 
-# Traces for Jaeger, Tempo or Datadog. docs/traces.md explains them.
+# Traces for Jaeger, Tempo or Datadog. docs/guides/traces.md explains them.
 #
 # otlp_endpoint: http://localhost:4318
 # trace_url: http://localhost:16686/trace/{trace_id}
 
 # People sign in with OpenID Connect, for example at Keycloak, Google or Microsoft Entra ID.
-# docs/security.md explains the rules for roles.
+# docs/guides/security.md explains the rules for roles.
 #
 # public_url: https://windrow.example.com
 # oidc_issuer: https://login.example.com/realms/company

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/kubernetes.md in a real Kubernetes cluster, and lets pods fail there.
+"""Runs the commands of docs/guides/kubernetes.md in a real Kubernetes cluster, and lets pods fail there.
 
 Needed: root, a folder with the programs of Kubernetes (make kubernetes-test installs them), Debian's packages
 containerd, runc, catatonit, podman, iptables and procps, and an archive in bin/release.
@@ -225,7 +225,7 @@ def main() -> None:
         )
         (home / "packaging").symlink_to(ROOT / "packaging")
         guide = Guide(cluster, home)
-        for heading, script in sections((ROOT / "docs/kubernetes.md").read_text()):
+        for heading, script in sections((ROOT / "docs/guides/kubernetes.md").read_text()):
             guide.before(heading)
             begun = time.monotonic()
             output = guide.shell.run(script)

@@ -93,12 +93,12 @@ func answers(t *testing.T, o queue.Outcome) (list []string) {
 // echo returns everything that it receives.
 func echo(guest net.Conn) { _, _ = io.Copy(guest, guest) }
 
-// TestStream_example runs the example of docs/abi.md.
+// TestStream_example runs the example of docs/reference/abi.md.
 func TestStream_example(t *testing.T) {
-	page, err := os.ReadFile("../../docs/abi.md")
+	page, err := os.ReadFile("../../docs/reference/abi.md")
 	code, cerr := os.ReadFile("testdata/ping.c")
 	if err != nil || cerr != nil || !strings.Contains(string(page), "```c\n"+string(code)+"```\n") {
-		t.Errorf("docs/abi.md does not contain testdata/ping.c: copy it (%v, %v)", err, cerr)
+		t.Errorf("docs/reference/abi.md does not contain testdata/ping.c: copy it (%v, %v)", err, cerr)
 	}
 	h := newHost(t)
 	m := guest(t, "ping", KindReactor)

@@ -16,11 +16,11 @@ import (
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
-var update = flag.Bool("update", false, "write docs/abi.md")
+var update = flag.Bool("update", false, "write docs/reference/abi.md")
 
-const abiFile = "../../docs/abi.md"
+const abiFile = "../../docs/reference/abi.md"
 
-// TestABIDoc compares the tables in docs/abi.md with the operations, errors,
+// TestABIDoc compares the tables in docs/reference/abi.md with the operations, errors,
 // imports and limits in the code.
 func TestABIDoc(t *testing.T) {
 	host := constants(t, "../../sdk/abi/abi.go")
@@ -35,7 +35,7 @@ func TestABIDoc(t *testing.T) {
 		return
 	}
 	if have, err := os.ReadFile(abiFile); err != nil || string(have) != page {
-		t.Errorf("docs/abi.md is not what the code says now (%v); run: go test ./runtime/module -run TestABIDoc -update", err)
+		t.Errorf("docs/reference/abi.md is not what the code says now (%v); run: go test ./runtime/module -run TestABIDoc -update", err)
 	}
 }
 
@@ -188,7 +188,7 @@ func inPage(t *testing.T, page, part, want string) string {
 	head, rest, found := strings.Cut(page, begin)
 	_, tail, closed := strings.Cut(rest, end)
 	if !found || !closed {
-		t.Fatalf("docs/abi.md has no place for the %s", part)
+		t.Fatalf("docs/reference/abi.md has no place for the %s", part)
 	}
 	return head + begin + want + end + tail
 }

@@ -1,5 +1,5 @@
 // Package abi defines the numbers of the guest ABI, version 1: the operations of
-// windrow.call and its errors. The server and the SDK for guests use them. docs/abi.md
+// windrow.call and its errors. The server and the SDK for guests use them. docs/reference/abi.md
 // is generated from the comments. Numbers are never reused.
 package abi
 

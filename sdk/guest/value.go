@@ -42,7 +42,7 @@ func Const[T any](v T) Value[T] {
 }
 
 // Expr returns the value of an expression such as "params.region".
-// docs/expressions.md describes the language. The compiler cannot check the
+// docs/reference/expressions.md describes the language. The compiler cannot check the
 // type T.
 func Expr[T any](expression string) Value[T] { return Value[T]{code: expression} }
 

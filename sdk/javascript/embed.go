@@ -1,5 +1,5 @@
 // Package javascript contains the JavaScript SDK, so that a node can run JavaScript
-// modules without an installation. Its documentation is docs/javascript.md.
+// modules without an installation. Its documentation is docs/guides/javascript.md.
 package javascript
 
 import "embed"

@@ -1,5 +1,5 @@
 // Package python contains the Python SDK, so that a node can run Python modules
-// without an installation. Its documentation is docs/python.md.
+// without an installation. Its documentation is docs/guides/python.md.
 package python
 
 import "embed"

@@ -13,7 +13,7 @@ import (
 //
 // Field describes most tags. These are only for options:
 //
-//	docs:"#anchor"  where docs/tasks.md links the option to
+//	docs:"page.md"  the page in docs/guides/ that explains the option
 //	sdk:"-"         the SDKs for writing tasks do not offer the option
 //	sdk:"positive"  they reject a duration of 0
 //	sdk:"errors"    they treat the strings as error types, so Python accepts exception classes
@@ -36,7 +36,7 @@ type Call struct {
 	// one named "stdin" as its stdin.
 	Files map[string]string `json:"files,omitempty" scope:"call" max:"256" docs:"files.md"`
 	// Outputs lists the files below /tmp to keep, as names or patterns such as *.png. The task fails if a name is missing.
-	Outputs []string `json:"outputs,omitzero" scope:"task" max:"256" docs:"files.md#keep-outputs"`
+	Outputs []string `json:"outputs,omitzero" scope:"task" max:"256" docs:"files.md#output-files"`
 	// Env lists the environment variables of a command. They can have 32 KiB in total.
 	Env map[string]string `json:"env,omitzero" scope:"task" max:"256" sdk:"-" docs:"files.md#environment-variables"`
 	// ExitCodes lists the exit codes with which a command succeeds.
@@ -66,7 +66,7 @@ type Call struct {
 	// Memory is the memory limit of one attempt; Python tasks get 512MiB unless you set it.
 	Memory *Size `json:"memory,omitempty" scope:"task" default:"64MiB"`
 	// Retry is the number of retries, or a policy that says when a failed attempt is repeated.
-	Retry *Retry `json:"retry,omitempty" scope:"task" docs:"#retries"`
+	Retry *Retry `json:"retry,omitempty" scope:"task" docs:"tasks.md#retries"`
 
 	// Ack is the moment to acknowledge the task; "early" runs it at most once. If the worker of such a task is lost,
 	// the task fails with the error type "worker_lost".
@@ -76,21 +76,21 @@ type Call struct {
 
 	// ID is an id of your choice for the task, with up to 255 printable ASCII characters and
 	// without "/". All requests accept it instead of the task's own id.
-	ID string `json:"id,omitempty" scope:"call" docs:"#ids-of-your-choice"`
+	ID string `json:"id,omitempty" scope:"call" docs:"tasks.md#custom-task-ids"`
 	// IdempotencyKey makes the call safe to repeat: for 24 hours, the same key returns the same task. The header
 	// Idempotency-Key overrides it.
-	IdempotencyKey string `json:"idempotency_key,omitempty" scope:"call" max:"512" docs:"#idempotency"`
+	IdempotencyKey string `json:"idempotency_key,omitempty" scope:"call" max:"512" docs:"tasks.md#idempotency"`
 	// UniqueKey rejects the call while an unfinished task has the same key.
-	UniqueKey string `json:"unique_key,omitempty" scope:"call" max:"512" docs:"#one-call-for-many"`
+	UniqueKey string `json:"unique_key,omitempty" scope:"call" max:"512" docs:"tasks.md#unique-throttled-and-debounced-tasks"`
 	// ConcurrencyKey limits how many tasks with the same key run concurrently. A string is a key with a limit of 1.
 	ConcurrencyKey *ConcurrencyKey `json:"concurrency_key,omitempty" scope:"task"`
 	// FairnessKey is a key that takes turns with the other keys in the queue. A customer with 100,000 tasks then does
 	// not delay the others.
 	FairnessKey string `json:"fairness_key,omitempty" scope:"task" max:"512"`
 	// Debounce delays the call, and lets a newer call with the same key replace it.
-	Debounce *Debounce `json:"debounce,omitempty" scope:"call" docs:"#one-call-for-many"`
+	Debounce *Debounce `json:"debounce,omitempty" scope:"call" docs:"tasks.md#unique-throttled-and-debounced-tasks"`
 	// Throttle accepts one call with the same key per interval.
-	Throttle *Throttle `json:"throttle,omitempty" scope:"call" docs:"#one-call-for-many"`
+	Throttle *Throttle `json:"throttle,omitempty" scope:"call" docs:"tasks.md#unique-throttled-and-debounced-tasks"`
 	// RateLimit limits the starts of this task in the whole cluster, such as 10/s, 100/m, 5/h or 1/90m. The value in
 	// the newest call applies.
 	RateLimit *Rate `json:"rate_limit,omitempty" scope:"task"`
@@ -114,13 +114,13 @@ type Call struct {
 	// Version is the version of the module, instead of the newest. It is fixed when you submit the task.
 	Version int `json:"version,omitempty" scope:"call" range:"1,2147483647"`
 	// Labels are your own names and values, by which you can list and revoke tasks.
-	Labels map[string]string `json:"labels,omitempty" scope:"task" max:"64" docs:"#labels"`
+	Labels map[string]string `json:"labels,omitempty" scope:"task" max:"64" docs:"tasks.md#labels"`
 	// Headers are your own values, which are stored with the task.
 	Headers json.RawMessage `json:"headers,omitempty" scope:"call" as:"object"`
 	// Shadow is the name that lists and events show instead of the task's name.
 	Shadow string `json:"shadow,omitempty" alias:"display_name" scope:"call" max:"256"`
 	// Redact lists the arguments to hide from readers, such as kwargs.password, args.0 and env.TOKEN.
-	Redact []string `json:"redact,omitzero" scope:"task" max:"32" docs:"#redaction"`
+	Redact []string `json:"redact,omitzero" scope:"task" max:"32" docs:"tasks.md#redaction"`
 	// Expected lists the error types to mark as expected. Such an error has "expected": true, so that you can leave it
 	// out of alerts.
 	Expected []string `json:"expected,omitzero" alias:"expected_errors" scope:"task" max:"100" sdk:"errors"`
@@ -129,7 +129,7 @@ type Call struct {
 	Stdin string `json:"stdin,omitempty" scope:"task" enum:"json,raw,base64" default:"json" sdk:"-"`
 	// Output is the form in which a command's stdout becomes the result. With "auto", it is JSON if it is valid JSON, and
 	// otherwise text; broken JSON is an error. With "file", the result is null, and stdout can have any bytes.
-	Output string `json:"output,omitempty" scope:"task" enum:"auto,json,text,base64,file" default:"auto" sdk:"-" docs:"modules.md#broken-json"`
+	Output string `json:"output,omitempty" scope:"task" enum:"auto,json,text,base64,file" default:"auto" sdk:"-" docs:"modules.md#malformed-json-output"`
 }
 
 // Options returns the options of a call that have at least the given scope.

@@ -60,7 +60,7 @@ var connectionTypes = []ConnectionType{
 		DriverLogsIn: true, Pooled: true,
 	},
 	{
-		Name: ConnectionSMTP, Title: "SMTP", Description: "mail servers, also for [webhooks that send mail](webhooks.md#by-mail)",
+		Name: ConnectionSMTP, Title: "SMTP", Description: "mail servers, also for [webhooks that send mail](webhooks.md#email-notifications)",
 		TLSSchemes: []string{"smtps"}, Ports: []uint32{587, 465, 25},
 		DriverLogsIn: true, Pooled: true, VerifiesTLS: true,
 	},

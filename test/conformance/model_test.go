@@ -28,7 +28,7 @@ type expected struct {
 }
 
 // model computes the outcome of a canvas as described in Celery's manual and
-// docs/canvas.md. It runs one task after the other and does not use a graph.
+// docs/guides/canvas.md. It runs one task after the other and does not use a graph.
 // Each task receives the result of the previous one.
 type model struct {
 	out      expected

@@ -25,7 +25,7 @@ import (
 // another namespace may ever receive it.
 const secretText = "giraffe"
 
-// roleRights lists what each role may do, as docs/security.md does.
+// roleRights lists what each role may do, as docs/guides/security.md does.
 var roleRights = map[string]string{
 	"viewer":          "read",
 	"submitter":       "read submit",

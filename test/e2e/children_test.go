@@ -195,12 +195,12 @@ func ask(task, input string) wire.Call {
 	return wire.Call{Task: "kids." + task, Input: json.RawMessage(input)}
 }
 
-// TestChildrenPage runs the example in docs/durable-functions.md and verifies the
+// TestChildrenPage runs the example in docs/guides/durable-functions.md and verifies the
 // documented result.
 func TestChildrenPage(t *testing.T) {
 	checkout.OnlyFull(t) // it builds Go guests
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/durable-functions.md")
+	page, err := os.ReadFile("../../docs/guides/durable-functions.md")
 	if err != nil {
 		t.Fatal(err)
 	}

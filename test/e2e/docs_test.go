@@ -24,9 +24,9 @@ func TestDocs(t *testing.T) {
 	checkout.NeedsMake(t)
 	t.Parallel()
 	for _, c := range []struct{ file, from, to string }{
-		{"docs/first-task.md", "# Your first task", "## Next steps"},
-		{"docs/first-workflow.md", "# Your first workflow", "## Next steps"},
-		{"docs/go.md", "## A complete example", "## Input"},
+		{"docs/tutorials/first-task.md", "# Your first task", "## Next steps"},
+		{"docs/tutorials/first-workflow.md", "# Your first workflow", "## Next steps"},
+		{"docs/guides/go.md", "## A complete example", "## Input"},
 	} {
 		t.Run(filepath.Base(c.file), func(t *testing.T) {
 			t.Parallel()
@@ -70,9 +70,9 @@ func TestReadme(t *testing.T) {
 	expect("Ctrl-C")
 	shell.Check("README.md", "## Run a workflow on a cluster", "## What you can rely on")
 	for _, guide := range []string{"modules", "tasks", "files", "durable-functions", "queues", "canvas", "workflows", "schedules", "assets"} {
-		shell.Check("docs/"+guide+".md", "## Try it with curl", "\n## ")
+		shell.Check("docs/guides/"+guide+".md", "## Try it with curl", "\n## ")
 	}
-	shell.Check("docs/backfills.md", "## Start a backfill with curl", "\n#")
+	shell.Check("docs/guides/schedules.md", "## Start a backfill with curl", "\n#")
 	fmt.Fprintln(keyboard)
 	expect("All nodes are running")
 	if err := cluster.Cancel(); err != nil {

@@ -423,11 +423,11 @@ func guestLog(t *testing.T, c *windrow.Client, id string) string {
 	return string(b)
 }
 
-// TestGuestDocs runs the example in docs/go.md.
+// TestGuestDocs runs the example in docs/guides/go.md.
 func TestGuestDocs(t *testing.T) {
 	checkout.OnlyFull(t)
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/go.md")
+	page, err := os.ReadFile("../../docs/guides/go.md")
 	if err != nil {
 		t.Fatal(err)
 	}

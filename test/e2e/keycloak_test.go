@@ -22,7 +22,7 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-// keycloakRealm is what docs/security.md tells administrators to set up.
+// keycloakRealm is what docs/guides/security.md tells administrators to set up.
 const keycloakRealm = `{
   "realm": "company", "enabled": true, "groups": [{"name": "sales-team"}],
   "users": [

@@ -53,7 +53,7 @@ func TestLinks(t *testing.T) {
 	if pages < 20 {
 		t.Errorf("only %d pages were found", pages)
 	}
-	if dead(t, root+"/README.md", "docs/tasks.md#no-such-heading") == "" || dead(t, root+"/README.md", "nope.md") == "" {
+	if dead(t, root+"/README.md", "docs/guides/tasks.md#no-such-heading") == "" || dead(t, root+"/README.md", "nope.md") == "" {
 		t.Error("dead links are not found")
 	}
 }

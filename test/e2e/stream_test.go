@@ -17,7 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/test/testservice"
 )
 
-// Guests in C: the example of docs/abi.md, and one that performs any operations.
+// Guests in C: the example of docs/reference/abi.md, and one that performs any operations.
 const (
 	pingGuest   = "../../runtime/host/testdata/ping.wasm"
 	streamGuest = "../../runtime/host/testdata/stream.wasm"

@@ -150,7 +150,7 @@ func killServers(w *world, _ *machine, r *rand.Rand, length time.Duration) {
 	all.Wait()
 }
 
-// replaceDisk starts a machine with an empty disk. As docs/cluster.md demands, it replaces that of a
+// replaceDisk starts a machine with an empty disk. As docs/guides/cluster.md demands, it replaces that of a
 // server only while all servers have all data.
 func replaceDisk(w *world, m *machine, _ *rand.Rand, length time.Duration) {
 	m.owned(func() {

@@ -31,7 +31,7 @@ func greet(_ context.Context, a *host.Attempt) queue.Outcome {
 
 var block = regexp.MustCompile("(?ms)^```(python|ts|go)\n(.*?)^```")
 
-// TestDocs_clientExamplesRun runs the examples in docs/clients.md. That for Go is only
+// TestDocs_clientExamplesRun runs the examples in docs/guides/clients.md. That for Go is only
 // compiled, because it uses the default address.
 func TestDocs_clientExamplesRun(t *testing.T) {
 	n := inprocess.New(t).UseScript(greet)
@@ -97,13 +97,13 @@ func runTypeScript(t *testing.T, dir string) string {
 	return out
 }
 
-// TestDocs_clientsHaveTheSameMethods looks for the methods in docs/clients.md in all
+// TestDocs_clientsHaveTheSameMethods looks for the methods in docs/guides/clients.md in all
 // clients.
 func TestDocs_clientsHaveTheSameMethods(t *testing.T) {
 	_, table, found := strings.Cut(clientsPage(t), "| Python | Go | Purpose |")
 	table, _, end := strings.Cut(table, "\n\n")
 	if !found || !end {
-		t.Fatal("docs/clients.md has no table of methods")
+		t.Fatal("docs/guides/clients.md has no table of methods")
 	}
 	var python, typescript []string
 	for row := range strings.SplitSeq(table, "\n") {
@@ -153,7 +153,7 @@ func goClientHas(name string) bool {
 
 func clientsPage(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/clients.md")
+	page, err := os.ReadFile("../../docs/guides/clients.md")
 	if err != nil {
 		t.Fatal(err)
 	}

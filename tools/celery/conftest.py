@@ -36,7 +36,7 @@ EXCEPTIONS = {
         test_clock test_stats test_report test_conf test_hello_stamps_received_revoked_ids_locally
         test_a_ticking_beat_keeps_answering test_a_wedged_scheduler_falls_silent""",
 }
-"""Tests that cannot pass, by the reason. docs/celery.md lists them, too."""
+"""Tests that cannot pass, by the reason. docs/guides/celery.md lists them, too."""
 
 
 def pytest_collection_modifyitems(items):

@@ -47,47 +47,51 @@ validation:
 nav:
   - Windrow: index.md
   - Contents: contents.md
-  - Concepts: concepts.md
-  - Your first task: first-task.md
-  - Your first workflow: first-workflow.md
-  - Deploy: deploy.md
-  - Test and debug: testing.md
-  - Install: install.md
-  - Windrow for a company: company.md
-  - Windrow on Kubernetes: kubernetes.md
-  - Topics:
-      - Tasks: tasks.md
-      - Modules: modules.md
-      - Canvases: canvas.md
-      - Coming from Celery: celery.md
-      - Move from Celery in an afternoon: move-from-celery.md
-      - Coming from Airflow: airflow.md
-      - Durable functions: durable-functions.md
-      - Workflows: workflows.md
-      - Schedules: schedules.md
-      - Expressions: expressions.md
-      - Backfills: backfills.md
-      - Assets: assets.md
-      - Webhooks: webhooks.md
-      - Variables and secrets: variables.md
-      - Connections: connections.md
-      - Queues, pools, limits: queues.md
-      - Namespaces and quotas: namespaces.md
-      - The cluster: cluster.md
-      - Traces: traces.md
-      - Backup and recovery: backup.md
-      - Security: security.md
-      - Promises: design/promises.md
-      - The sandbox: sandbox.md
+  - Tutorials:
+      - tutorials/first-task.md
+      - tutorials/first-workflow.md
+      - tutorials/move-from-celery.md
   - Guides:
-      - Tasks in Python: python.md
-      - Making Python tasks faster: python-performance.md
-      - Python packages: python-packages.md
-      - Which packages work: which-packages.md
-      - Tasks in JavaScript: javascript.md
-      - Tasks in Go: go.md
-      - Clients: clients.md
-      - The web UI: web-ui.md
+      - Getting started:
+          - guides/concepts.md
+          - guides/choosing.md
+          - guides/testing.md
+          - guides/deploy.md
+          - guides/web-ui.md
+      - Writing tasks:
+          - guides/python.md
+          - guides/python-packages.md
+          - guides/python-performance.md
+          - guides/javascript.md
+          - guides/go.md
+          - guides/modules.md
+          - guides/files.md
+          - guides/connections.md
+          - guides/variables.md
+          - guides/state.md
+      - Running tasks:
+          - guides/tasks.md
+          - guides/clients.md
+          - guides/queues.md
+          - guides/canvas.md
+          - guides/durable-functions.md
+          - guides/workflows.md
+          - guides/schedules.md
+          - guides/assets.md
+      - Existing code:
+          - guides/celery.md
+          - guides/airflow.md
+          - guides/django.md
+      - Operations:
+          - guides/install.md
+          - guides/production.md
+          - guides/kubernetes.md
+          - guides/cluster.md
+          - guides/backup.md
+          - guides/security.md
+          - guides/namespaces.md
+          - guides/webhooks.md
+          - guides/traces.md
       - Examples:
           - examples/index.md
           - Log ETL: examples/log-etl.md
@@ -100,16 +104,22 @@ nav:
           - Word count (C): examples/word-count.md
           - Statistics (AssemblyScript): examples/as-stats.md
   - Reference:
-      - HTTP API: api.md
-      - Command line: cli.md
-      - Configuration: configuration.md
-      - Metrics: metrics.md
-      - Events: events.md
-      - ABI: abi.md
+      - reference/options.md
+      - reference/cli.md
+      - reference/api.md
+      - reference/configuration.md
+      - reference/builtin-tasks.md
+      - reference/expressions.md
+      - reference/events.md
+      - reference/metrics.md
+      - reference/abi.md
   - Design:
-      - design/README.md
+      - design/comparison.md
+      - design/promises.md
+      - design/sandbox.md
+      - design/measurements.md
+      - Overview: design/README.md
       - Packages: design/packages.md
-      - Measurements: design/measurements.md
       - State machine: design/cluster/state.md
       - Matching: design/queue/match.md
       - Graph engine: design/workflow.md

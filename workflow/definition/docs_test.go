@@ -11,7 +11,7 @@ import (
 
 // The examples in the documentation are valid definitions.
 func TestDocs(t *testing.T) {
-	for _, page := range []string{"workflows.md", "expressions.md"} {
+	for _, page := range []string{"guides/workflows.md", "reference/expressions.md"} {
 		text, err := os.ReadFile("../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)

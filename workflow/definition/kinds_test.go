@@ -26,7 +26,7 @@ func TestNodeKinds_areKnownEverywhere(t *testing.T) {
 		{root + "api/ui/src/workflows/plan.js", `'JSON'`, "the web UI shows it as a task: add it to KINDS_OF_NODES in api/ui/src/workflows/plan.js"},
 		{root + "sdk/guest/*.go", `n.FIELD = `, "the Go SDK cannot create it: add a method to sdk/guest/kinds.go"},
 		{root + "test/chaos/bodies_test.go", `{"JSON":`, "the chaos test does not use it: add it to nodeKinds in test/chaos/bodies_test.go"},
-		{root + "docs/workflows.md", `JSON:`, "the documentation has no example: add one to docs/workflows.md"},
+		{root + "docs/guides/workflows.md", `JSON:`, "the documentation has no example: add one to docs/guides/workflows.md"},
 	}
 	sources := make([]string, len(places))
 	for i, p := range places {

@@ -1,7 +1,7 @@
 // Package expr evaluates the expressions in workflow definitions. There are
 // bare expressions, as in the fields when and choose, and templates, which are
 // JSON values whose strings may contain ${…}. The language is CEL; see
-// docs/expressions.md.
+// docs/reference/expressions.md.
 //
 // ParseExpr and ParseTemplate find all errors that do not depend on a run:
 // wrong syntax, wrong types and unknown names. They also return the nodes and

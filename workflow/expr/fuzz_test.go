@@ -21,7 +21,7 @@ import (
 // FuzzExpr checks that no expression crashes the process, takes long, or
 // returns invalid JSON.
 func FuzzExpr(f *testing.F) {
-	page, err := os.ReadFile("../../docs/expressions.md")
+	page, err := os.ReadFile("../../docs/reference/expressions.md")
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -47,7 +47,7 @@ var fence = regexp.MustCompile("(?ms)^```(.+?)\n(.*?)^```$")
 // TestDocs_haveCorrectResults checks that every example on the docs page returns the documented
 // result.
 func TestDocs_haveCorrectResults(t *testing.T) {
-	page, err := os.ReadFile("../../docs/expressions.md")
+	page, err := os.ReadFile("../../docs/reference/expressions.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -111,7 +111,7 @@ func TestDetector_limitsTheDeathsOfThreeServers(t *testing.T) {
 			return most
 		}
 		if decision, other := worst([3]int{}, true), worst([3]int{}, false); decision != 4 || other != 6 {
-			t.Errorf("a decision ends %d leaders, and other work %d; docs/namespaces.md says 4 and 6", decision, other)
+			t.Errorf("a decision ends %d leaders, and other work %d; docs/guides/namespaces.md says 4 and 6", decision, other)
 		}
 	})
 }

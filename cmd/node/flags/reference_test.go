@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var update = flag.Bool("update", false, "write docs/configuration.md anew")
+var update = flag.Bool("update", false, "write docs/reference/configuration.md anew")
 
-const referenceFile = "../../../docs/configuration.md"
+const referenceFile = "../../../docs/reference/configuration.md"
 
-// TestReferenceIsCurrent compares docs/configuration.md with the flags. To
+// TestReferenceIsCurrent compares docs/reference/configuration.md with the flags. To
 // update the file, run go test ./cmd/node/flags -update.
 func TestReferenceIsCurrent(t *testing.T) {
 	if *update {
@@ -28,11 +28,11 @@ func TestReferenceIsCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(have) != reference() {
-		t.Error("docs/configuration.md does not tell of the flags as they are; run: go test ./cmd/node/flags -update")
+		t.Error("docs/reference/configuration.md does not tell of the flags as they are; run: go test ./cmd/node/flags -update")
 	}
 }
 
-// reference generates docs/configuration.md from the flags.
+// reference generates docs/reference/configuration.md from the flags.
 func reference() string {
 	var b strings.Builder
 	b.WriteString(`# Configuring windrowd

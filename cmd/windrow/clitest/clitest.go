@@ -27,7 +27,7 @@ const (
 )
 
 // Update makes tests rewrite their golden files.
-var Update = flag.Bool("update", false, "write the golden files and docs/cli.md again")
+var Update = flag.Bool("update", false, "write the golden files and docs/reference/cli.md again")
 
 // Outcome is the result of one invocation.
 type Outcome struct {

@@ -44,7 +44,7 @@ a path; its last part is the module's name. The folder must be new or empty.`,
 			next, ok := firstSteps[lang]
 			if !ok {
 				return cli.Usagef("--lang %s: use python, javascript, go or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
-					"see docs/modules.md", lang)
+					"see docs/guides/modules.md", lang)
 			}
 			dir := filepath.Clean(args[0])
 			name := filepath.Base(dir)

@@ -6,7 +6,7 @@ imagePullSecrets: []
 
 # Servers store all data and answer requests. They run no tasks.
 servers:
-  replicas: 3 # 1, 3 or 5. Do not change this without reading docs/cluster.md
+  replicas: 3 # 1, 3 or 5. Do not change this without reading docs/guides/cluster.md
   storage: 20Gi
   storageClass: "" # default: that of the cluster
   resources:
@@ -51,7 +51,7 @@ tls:
 # chart creates it and keeps it when you uninstall the release.
 existingSecret: ""
 
-# People sign in with OpenID Connect. docs/security.md explains the rules for roles.
+# People sign in with OpenID Connect. docs/guides/security.md explains the rules for roles.
 signIn:
   issuer: "" # such as https://login.example.com/realms/company
   clientID: windrow

@@ -130,5 +130,5 @@ func advice(name string) string {
 	case "wget":
 		return "use curl"
 	}
-	return "a sandbox has only the programs in docs/builtin-tasks.md. Write it as a task in Python, or compile the program to WebAssembly and upload it as a module"
+	return "a sandbox has only the programs in docs/reference/builtin-tasks.md. Write it as a task in Python, or compile the program to WebAssembly and upload it as a module"
 }

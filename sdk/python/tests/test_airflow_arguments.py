@@ -57,7 +57,7 @@ class Arguments(unittest.TestCase):
         files = sorted((ROOT / "test/e2e/python/testdata/airflow").glob("signatures-*.json"))
         recorded = [pair for file in files for pair in json.loads(file.read_text()).items()]
         *refused, ignored = run(IGNORED.replace("RECORDED", repr(recorded))).splitlines()
-        listed = (ROOT / "docs/airflow.md").read_text().partition("no effect on results:")[2].partition("\n\n")[0]
+        listed = (ROOT / "docs/guides/airflow.md").read_text().partition("no effect on results:")[2].partition("\n\n")[0]
         self.assertEqual(len(files), 2)
         self.assertEqual(sorted(re.findall(r"`(\w+)`", listed)), ignored.split())
         self.assertTrue(refused)

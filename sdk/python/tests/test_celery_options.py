@@ -1,4 +1,4 @@
-"""Each setting and option of Celery has a row in the differential test, or docs/celery.md says that it is refused or has no meaning."""
+"""Each setting and option of Celery has a row in the differential test, or docs/guides/celery.md says that it is refused or has no meaning."""
 
 import ast
 import fnmatch
@@ -34,7 +34,7 @@ def tested():
 
 def documented():
     """Returns the names and patterns in the table of options."""
-    section = (ROOT / "docs/celery.md").read_text().partition("### Settings and options\n")[2].partition("\n#")[0]
+    section = (ROOT / "docs/guides/celery.md").read_text().partition("### Settings and options\n")[2].partition("\n#")[0]
     return [name for row in section.splitlines() if row.startswith("|") for name in re.findall(r"`([\w*]+)`", row.split("|")[1])]
 
 
@@ -48,7 +48,7 @@ class Options(unittest.TestCase):
         self.assertGreater(len(names), 20)
         patterns = documented()
         missing = [name for name in sorted(names - tested()) if not any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
-        self.assertEqual(missing, [], "add a row to celerydiff/cases.py, or the name to 'Settings and options' in docs/celery.md")
+        self.assertEqual(missing, [], "add a row to celerydiff/cases.py, or the name to 'Settings and options' in docs/guides/celery.md")
 
     def test_settings(self):
         self.check(set(defaults.DEFAULTS))

@@ -1,4 +1,4 @@
-"""Runs the Python examples in docs/python.md, docs/testing.md and docs/workflows.md."""
+"""Runs the Python examples in docs/guides/python.md, docs/guides/testing.md and docs/guides/workflows.md."""
 
 import contextlib
 import importlib.util
@@ -12,7 +12,7 @@ import unittest
 
 from windrow import external, testing, workflow
 
-PAGE = pathlib.Path(__file__).parent / "../../../docs/python.md"
+PAGE = pathlib.Path(__file__).parent / "../../../docs/guides/python.md"
 
 
 @unittest.skipUnless(PAGE.exists(), "the documentation is not here")

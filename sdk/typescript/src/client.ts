@@ -35,7 +35,7 @@ export class Client {
   }
 
   /**
-   * Sends a request to any endpoint that exchanges JSON. docs/api.md lists them.
+   * Sends a request to any endpoint that exchanges JSON. docs/reference/api.md lists them.
    *
    *     await client.request("PUT /v1/queues/{name}", { path: { name: "mail" }, body: { rate_limit: "10/s" } });
    */

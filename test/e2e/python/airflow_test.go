@@ -201,7 +201,7 @@ func exampleFolder(t *testing.T, file string) string {
 var examplesThatFail = map[string]bool{"example_failed_dag": true}
 
 // examplesRefused lists those whose upload fails, because Windrow has no counterpart for a part
-// of them. docs/airflow.md gives the reasons.
+// of them. docs/guides/airflow.md gives the reasons.
 var examplesRefused = map[string]bool{
 	"example_asset_partition": true, "example_asset_with_watchers": true, "example_kubernetes_executor": true, "tutorial_objectstorage": true,
 }
@@ -248,7 +248,7 @@ func runExample(t *testing.T, c *windrow.Client, file, name string) {
 	m, _, err := c.Modules.Push(t.Context(), name, bytes.NewReader(a.Bytes))
 	if examplesRefused[name] {
 		if err == nil && len(m.ImportErrors) == 0 {
-			t.Error("got no refusal: correct docs/airflow.md")
+			t.Error("got no refusal: correct docs/guides/airflow.md")
 		}
 		return
 	}

@@ -59,7 +59,7 @@ func checkBookshop(t *testing.T, n *testnode.Node) {
 
 	first, second, _ := strings.Cut(docs.Read(t, bookshop+"/README.md"), "## On Windrow")
 	script := ""
-	for _, part := range []string{first, docs.Read(t, "../../../docs/move-from-celery.md"), second} {
+	for _, part := range []string{first, docs.Read(t, "../../../docs/tutorials/move-from-celery.md"), second} {
 		commands, _ := docs.Commands(part)
 		script += commands + "python manage.py test --no-input\nunset CELERY_LOADER\n"
 	}
@@ -107,7 +107,7 @@ func checkBookshop(t *testing.T, n *testnode.Node) {
 		t.Errorf("%d of 5 runs have this result:\n%s\nThe output is\n%s", count, same, out)
 	}
 	for _, sales := range []string{"['Art', Decimal('703.40')]", `["Art",{"__type__":"decimal","__value__":"703.40"}]`} {
-		if !strings.Contains(out, sales) || !strings.Contains(docs.Read(t, "../../../docs/move-from-celery.md"), sales) {
+		if !strings.Contains(out, sales) || !strings.Contains(docs.Read(t, "../../../docs/tutorials/move-from-celery.md"), sales) {
 			t.Errorf("the guide and its commands do not both print %s:\n%s", sales, out)
 		}
 	}

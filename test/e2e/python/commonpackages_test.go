@@ -26,7 +26,7 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode/docs"
 )
 
-var update = flag.Bool("update", false, "write the table in docs/which-packages.md anew")
+var update = flag.Bool("update", false, "write the table in docs/guides/python-packages.md anew")
 
 // TestPackages installs common packages with compiled code as a new user does, and uses each in a task.
 func TestPackages(t *testing.T) {
@@ -133,7 +133,7 @@ func checkTable(t *testing.T, c *windrow.Client) {
 		}
 		fmt.Fprintf(&table, "| %s | %s | %s | %s |\n", name, d.Version, how, d.Check)
 	}
-	const page, head = "../../../docs/which-packages.md", "| --- | --- | --- | --- |\n"
+	const page, head = "../../../docs/guides/python-packages.md", "| Package | Version | Works | Check |\n| --- | --- | --- | --- |\n"
 	before, rest, _ := strings.Cut(docs.Read(t, page), head)
 	documented, after, _ := strings.Cut(rest, "\n\n")
 	if *update && !t.Failed() {

@@ -92,7 +92,7 @@ func TestPython(t *testing.T) {
 		"accounts": func(t *testing.T) { checkAsyncSessions(t, c) },
 		"preload":  func(t *testing.T) { checkPreloading(t, n) },
 		"guide": func(t *testing.T) {
-			docs.Check(t, n, "docs/python.md", "# Tasks in Python", "## Arguments and results")
+			docs.Check(t, n, "docs/guides/python.md", "# Tasks in Python", "## Arguments and results")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

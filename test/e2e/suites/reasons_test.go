@@ -10,12 +10,12 @@ import (
 
 // TestReasons_areDocumented checks that each reason starts a cell of a table in the docs.
 func TestReasons_areDocumented(t *testing.T) {
-	for page, suites := range map[string][]suite{"connections.md": driverSuites, "which-packages.md": packageSuites} {
-		text := docs.Read(t, "../../../docs/"+page)
+	for page, suites := range map[string][]suite{"connections.md": driverSuites, "python-packages.md": packageSuites} {
+		text := docs.Read(t, "../../../docs/guides/"+page)
 		for _, s := range suites {
 			for _, r := range s.reasons {
 				if _, err := regexp.Compile(r.pattern); err != nil || !strings.Contains(text, "| "+r.text) {
-					t.Errorf("%s: docs/%s lacks %q, or the pattern is wrong: %v", s.name, page, r.text, err)
+					t.Errorf("%s: docs/guides/%s lacks %q, or the pattern is wrong: %v", s.name, page, r.text, err)
 				}
 			}
 		}

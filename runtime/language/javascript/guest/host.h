@@ -1,4 +1,4 @@
-// The host's functions: Windrow's ABI 1 (docs/abi.md).
+// The host's functions: Windrow's ABI 1 (docs/reference/abi.md).
 #pragma once
 #include <stddef.h>
 #include <stdint.h>

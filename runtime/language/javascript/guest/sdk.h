@@ -1,6 +1,6 @@
 // The SDK's methods, which this guest calls.
 //   load()                            imports the user's module; returns 0, or 1 after FAIL
-//   describe(), run()                 as the exports in docs/abi.md
+//   describe(), run()                 as the exports in docs/reference/abi.md
 //   resolve(name, importer)           returns the path of an imported module
 //   source(path)                      returns its source
 //   meta(object, path)                completes its import.meta

@@ -1,6 +1,6 @@
 """ssl for the sandbox. The host encrypts connections and verifies certificates, so keys never enter the sandbox.
 
-Data passes unchanged. If the host does not protect a stream yet, this module asks it to (docs/abi.md). Names are those of
+Data passes unchanged. If the host does not protect a stream yet, this module asks it to (docs/reference/abi.md). Names are those of
 CPython's ssl, which HTTP and database packages import. Options for ciphers, protocols and certificates have no effect.
 """
 

@@ -17,7 +17,7 @@ IMPORT("wasi_snapshot_preview1", "proc_exit") _Noreturn void host_exit(int32_t c
 // names the caller.
 IMPORT("windrow", "switch") void host_switch(int32_t thread);
 
-// Windrow's ABI, which docs/abi.md describes.
+// Windrow's ABI, which docs/reference/abi.md describes.
 IMPORT("windrow", "call") int64_t host_call(int32_t operation, const void *data, int32_t size);
 IMPORT("windrow", "read") int32_t host_read(void *to, int32_t capacity);
 

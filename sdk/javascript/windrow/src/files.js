@@ -43,7 +43,7 @@ export const files = {
   },
 };
 
-/** Reads the stream of changes that docs/abi.md describes. */
+/** Reads the stream of changes that docs/reference/abi.md describes. */
 class Changes {
   #host;
   #pieces = 0;

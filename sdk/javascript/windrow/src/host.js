@@ -1,7 +1,7 @@
 // Calls of the host. In a sandbox, the module _windrow carries them out; in tests, windrow/testing does.
 import { HostError, SoftTimeout } from "./errors.js";
 
-// Operations; see docs/abi.md.
+// Operations; see docs/reference/abi.md.
 export const OUTPUT = 1, FAIL = 2, LOG = 3, PROGRESS = 4, REMAINING = 5, SPAWN = 6, DEFER = 7, REPLACE = 8, KEEP = 9, KEPT = 10, HTTP = 11;
 export const GET = 20, CHANGE = 21, COMMIT = 22, DISCARD = 23, EMIT = 25, EVENTS = 26, SECRET = 28, VARIABLE = 29, ENV = 30, WAIT = 40;
 export const SHARED = 38, SHARE = 39, OFFER = 45;

@@ -1,4 +1,4 @@
-// The manifest lists what a module contains; see docs/abi.md.
+// The manifest lists what a module contains; see docs/reference/abi.md.
 import { schedules } from "./schedule.js";
 import { tasks } from "./task.js";
 import { wire } from "./wire.js";

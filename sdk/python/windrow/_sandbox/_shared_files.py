@@ -1,4 +1,4 @@
-"""The files of a call, its outputs, and the files that the steps of a run share. docs/abi.md describes the format."""
+"""The files of a call, its outputs, and the files that the steps of a run share. docs/reference/abi.md describes the format."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Fails an attempt that needs something that the sandbox lacks, even if its code catches the error.
 
-The host enforces this (REFUSE in docs/abi.md). This module reports the refusals that only Python can see, and stops the task's code
+The host enforces this (REFUSE in docs/reference/abi.md). This module reports the refusals that only Python can see, and stops the task's code
 early, so that it does not go on to act on a false outage.
 """
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from .._errors import SoftTimeout
 
-# Operations; see docs/abi.md.
+# Operations; see docs/reference/abi.md.
 OUTPUT, FAIL, LOG, PROGRESS, REMAINING, SPAWN, DEFER, REPLACE, KEEP, KEPT, HTTP = range(1, 12)
 GET, CHANGE, COMMIT, DISCARD, DESCRIBE, EMIT, EVENTS, START, SECRET, VARIABLE, ENV, PRESIGN, API = range(20, 33)
 RUNS, STEPS, RESULT, TRIGGER, SET_VARIABLE, SHARED, SHARE, WAIT, DEBUG, REFUSE, RESOLVE = range(33, 44)

@@ -1,6 +1,6 @@
 """Values in a workflow that are known only during a run: results, parameters and expressions of them.
 
-Python's operators on them write expressions in the language of docs/expressions.md. Such an expression has the value that Python
+Python's operators on them write expressions in the language of docs/reference/expressions.md. Such an expression has the value that Python
 would compute, or it fails. ALLOWED lists what a workflow can do with such a value. The upload refuses everything else.
 """
 

@@ -286,7 +286,7 @@ class _Workflows(Explained):
         return Workflow(None, {"name": name})
 
     def expr(self, code: str) -> Value:
-        """Returns the value of an expression in the language of docs/expressions.md. An f-string can contain other values."""
+        """Returns the value of an expression in the language of docs/reference/expressions.md. An f-string can contain other values."""
         return Value(f"dyn({condition(code)})")
 
     def value(self, result: Any) -> Step:

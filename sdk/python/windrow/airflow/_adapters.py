@@ -1,6 +1,6 @@
 """Changes the modules of providers after their import: what needs a process or Airflow's task runner, and names of Airflow 2.
 
-docs/airflow.md lists these stand-ins.
+docs/guides/airflow.md lists these stand-ins.
 """
 
 from __future__ import annotations

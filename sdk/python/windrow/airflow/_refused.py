@@ -18,7 +18,7 @@ WITHOUT_EFFECT = {
     "BaseOperator": "allow_nested_operators doc_json doc_rst doc_yaml executor ignore_first_depends_on_past logger_name map_index_template"
     " priority_weight provide_context resources run_as_user sla task_display_name wait_for_past_depends_before_skipping weight_rule",
 }
-"""The arguments that cannot change a result, by class. docs/airflow.md lists them."""
+"""The arguments that cannot change a result, by class. docs/guides/airflow.md lists them."""
 
 
 def refuse(what: str, advice: str = "", place: str = "") -> None:

@@ -17,7 +17,7 @@ from .._tasks import _host
 CONNECTION = "test-process"
 """The connection through which the module reaches the test."""
 
-# The output of wat2wasm for the following module. docs/abi.md describes its imports and exports.
+# The output of wat2wasm for the following module. docs/reference/abi.md describes its imports and exports.
 #
 #   (module
 #     (import "windrow" "call" (func $call (param i32 i32 i32) (result i64)))
