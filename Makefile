@@ -512,6 +512,7 @@ generate: ## write the code and docs that follow from the declarations in sdk/wi
 	go run ./api/generate
 	go test ./api -run 'Descriptions|ClientTypes|Docs' -count 1 -update
 	go test ./cmd/windrow -run 'TestReference|TestGolden/help' -count 1 -update
+	go test ./test/formats -count 1 -update
 
 .PHONY: golden
 golden: ## write the golden log of an unreleased state machine version
