@@ -34,8 +34,6 @@ ATTEMPTS   ?= 1000000
 SEED       ?=
 SEEDS      ?= 100
 SIMFLAGS   ?=
-# For make upgrade. The default is the newest tag, or HEAD if there is none.
-UPGRADEFROM ?=
 BENCHTIME  ?= 1s
 BENCHCOUNT ?= 5
 TESTFLAGS  ?=
@@ -444,8 +442,8 @@ signin-test: ## sign in with a real Keycloak (needs Java and Maven, and download
 	@WINDROW_TEST_KEYCLOAK=$(CURDIR)/bin/keycloak/keycloak-$(KEYCLOAK) go test ./test/e2e -run TestKeycloak -count 1 -v -timeout 20m
 
 .PHONY: upgrade
-upgrade: python page ## test a rolling upgrade from UPGRADEFROM under load
-	@WINDROW_UPGRADE_FROM=$(UPGRADEFROM) WINDROW_UPGRADE_TASKS=20000 go test ./test/chaos -run TestUpgrade -count 1 -v -timeout 30m
+upgrade: python page ## test a mixed cluster, and a rolling upgrade from the last release under load
+	@$(LONG) -run 'TestUpgrade$$' ./test/chaos
 
 .PHONY: bench
 bench: bench-celery build ## compare real work with Celery, then run all other benchmarks

@@ -1,18 +1,16 @@
 package chaos
 
 import (
-	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/windrow-dev/windrow/cluster/state"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
@@ -20,87 +18,105 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
-// TestUpgrade replaces the servers of a cluster under load. In the short form, the old program is the
-// same as the new one. With WINDROW_UPGRADE_FROM, it is built from that commit, or from the last release if
-// the variable is empty. WINDROW_UPGRADE_TASKS sets the number of tasks.
+// TestUpgrade replaces the servers of a cluster under load. make upgrade goes from the last release to a newer program.
+// The short form uses one program for both, so it only tests the restarts.
 func TestUpgrade(t *testing.T) {
 	checkout.OnlyFull(t) // it starts a cluster
-	old := testnode.Binary(t)
-	if commit, ok := os.LookupEnv("WINDROW_UPGRADE_FROM"); ok {
-		old = oldProgram(t, cmp.Or(commit, lastRelease()))
+	if os.Getenv("WINDROW_LONG") == "" {
+		rollingUpgrade(t, programs{old: testnode.Binary(t), next: testnode.Binary(t)}, 1500)
+		return
 	}
-	rollingUpgrade(t, old)
+	p := releaseAndNext(t)
+	t.Run("mixed", func(t *testing.T) { mixedCluster(t, p) })
+	t.Run("rolling", func(t *testing.T) { rollingUpgrade(t, p, 20_000) })
 }
 
-// lastRelease returns the newest tag before this commit. Without one it returns the commit itself,
-// which still tests the changes that are not committed.
-func lastRelease() string {
-	tag, err := exec.Command("git", "describe", "--tags", "--abbrev=0", "HEAD~1").Output()
-	if err != nil {
-		return "HEAD"
+// mixedCluster sends every kind of request to two old servers and a new one, with each kind as the leader.
+// Afterwards, the old program must still work with the new server's data.
+func mixedCluster(t *testing.T, p programs) {
+	c := testnode.Of(t)
+	for _, program := range []string{p.next, p.old, p.old} {
+		n := testnode.New(t)
+		n.Program = program
+		c.Nodes = append(c.Nodes, n)
 	}
-	return string(bytes.TrimSpace(tag))
+	c.Found()
+	u := &upgrade{t: t, programs: p, cluster: c}
+	newer, older := c.Nodes[0], c.Nodes[1]
+	for i, leader := range []*testnode.Node{newer, older} {
+		u.makeLeader(leader)
+		u.runClientSuite(newer, fmt.Sprintf("newer-%d", i))
+		u.runClientSuite(older, fmt.Sprintf("older-%d", i))
+		u.useFeatures(newer, http.StatusConflict)
+	}
+	u.restart(newer, p.old)
+	c.WaitCaughtUp(newer)
+	u.makeLeader(newer)
+	u.runClientSuite(newer, "downgraded")
+	sameStores(t, c)
 }
 
-// oldProgram builds windrowd from an earlier commit.
-func oldProgram(t *testing.T, commit string) string {
-	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
+func (u *upgrade) makeLeader(n *testnode.Node) {
+	u.t.Helper()
+	testnode.Poll(u.t, "the transfer of the leadership", func() error {
+		if u.cluster.Leader() == n {
+			return nil
+		}
+		return cmp.Or(u.cluster.Client().Cluster.TransferLeader(u.t.Context(), u.cluster.ID(n)), errors.New("another server leads"))
+	})
+}
+
+// runClientSuite runs the tests of the Go client against a server, in a new namespace.
+func (u *upgrade) runClientSuite(n *testnode.Node, namespace string) {
+	u.t.Helper()
+	if _, err := n.Client().Namespaces.Update(u.t.Context(), namespace, wire.NamespaceSettings{}); err != nil {
+		u.t.Fatal(err)
 	}
-	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
-		t.Fatalf("commit %s is not in the history, as in a shallow clone: run git fetch --unshallow (%s)", commit, bytes.TrimSpace(out))
+	suite := exec.CommandContext(u.t.Context(), "go", "test", "-count=1", "-run", "^TestServer$", "../suite")
+	suite.Env = append(os.Environ(), "WINDROW_SERVER="+n.URL(), "WINDROW_NAMESPACE="+namespace)
+	if out, err := suite.CombinedOutput(); err != nil {
+		u.t.Fatalf("in the namespace %s: %v\n%s", namespace, err, out)
 	}
-	source := t.TempDir()
-	archive := filepath.Join(t.TempDir(), "source.tar")
-	for _, args := range [][]string{
-		{"git", "-C", root, "archive", "-o", archive, commit},
-		{"tar", "-xf", archive, "-C", source},
-	} {
-		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v\n%s", args, err, out)
+}
+
+// useFeatures sends a new server the requests that need the next version of the state machine.
+func (u *upgrade) useFeatures(n *testnode.Node, wantStatus int) {
+	u.t.Helper()
+	for _, queue := range u.features {
+		a := n.Do("POST", "/v1/queues/"+queue+"/purge", strings.NewReader("{}"), "Content-Type: application/json")
+		if a.Status != wantStatus {
+			u.t.Errorf("%s: status %d, want %d: %s", queue, a.Status, wantStatus, a.Body)
 		}
 	}
-	return testnode.Build(t, source, "-trimpath") // so that the next run finds it in the build cache
-}
-
-// upgradeTasks returns the number of tasks that run during the upgrade.
-func upgradeTasks() int {
-	if n, err := strconv.Atoi(os.Getenv("WINDROW_UPGRADE_TASKS")); err == nil && n > 0 {
-		return n
-	}
-	return 1500
 }
 
 // upgrade is a cluster whose servers are replaced one by one.
 type upgrade struct {
+	programs
 	t       *testing.T
-	old     string // path of the old windrowd
 	cluster *testnode.Cluster
 	runs    []string // ids of workflow runs
 }
 
 // rollingUpgrade replaces three servers while an old and a new worker run tasks
 // and workflows. No task may be lost, and all servers must have the same state.
-func rollingUpgrade(t *testing.T, old string) {
+func rollingUpgrade(t *testing.T, p programs, tasks int) {
 	c := testnode.Of(t)
 	for range 3 {
 		n := testnode.New(t, "--role", "server")
-		n.Program = old
+		n.Program = p.old
 		c.Nodes = append(c.Nodes, n)
 	}
 	c.Found()
-	u := &upgrade{t: t, old: old, cluster: c}
+	u := &upgrade{t: t, programs: p, cluster: c}
 	testnode.Push(t, c.Client(), guests.Echo)
 	was := u.supported()
-	raises := was < state.Version
 	older := testnode.New(t, "--queues", "old")
-	older.Program = old
+	older.Program = p.old
 	c.Join(older)
 	c.AddWorker("--queues", "new")
 	end := make(chan struct{})
-	load := counted(t, c, upgradeTasks(), end)
+	load := counted(t, c, tasks, end)
 	load.Others = true // tasks of the workflow
 	call := load.Call
 	load.Call = func(n int) wire.Call {
@@ -112,21 +128,23 @@ func rollingUpgrade(t *testing.T, old string) {
 	u.putWorkflow()
 
 	first, last := c.Nodes[0], c.Nodes[2]
-	u.replace(first, "")
-	u.replace(first, old) // a downgrade is possible while the cluster runs the old version
-	u.replace(first, "")
-	u.replace(c.Nodes[1], "")
-	u.replace(last, old) // this server was down, and starts again with the old version
+	u.replace(first, p.next)
+	u.replace(first, p.old) // a downgrade is possible while the cluster runs the old version
+	u.replace(first, p.next)
+	u.replace(c.Nodes[1], p.next)
+	u.replace(last, p.old) // this server was down, and starts again with the old version
 	u.wantVersion(was)
-	u.replace(last, "")
+	u.useFeatures(first, http.StatusConflict)
+	u.replace(last, p.next)
 	u.waitRaised()
-	if raises {
+	u.useFeatures(first, http.StatusOK)
+	if u.supported() > was {
 		u.refused(first)
 	}
-	u.replace(first, "")
+	u.replace(first, p.next)
 	u.start()
 
-	u.restart(older, "")
+	u.restart(older, p.next)
 	close(end)
 	load.Wait()
 	load.Check(c.Client())
@@ -230,9 +248,6 @@ func (u *upgrade) waitRaised() {
 					return fmt.Errorf("%s runs %d, %s supports %d, problem %q", u.cluster.ID(n), s.StateMachineVersion, other.ID, other.StateMachineVersion, other.Problem)
 				}
 			}
-			if s.StateMachineVersion < state.Version {
-				return fmt.Errorf("still version %d", s.StateMachineVersion)
-			}
 		}
 		return nil
 	})
@@ -245,7 +260,6 @@ func (u *upgrade) refused(n *testnode.Node) {
 	n.Stop()
 	n.Program = u.old
 	u.wantEnd(n, "upgrade it")
-	n.Program = ""
 
 	var servers []string
 	for _, s := range u.cluster.Nodes[1:] {

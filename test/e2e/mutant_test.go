@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"cmp"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -218,46 +216,14 @@ func (m *mutant) run(t *testing.T, root string) (out string, failed bool) {
 // them.
 func (m *mutant) write(t *testing.T, root string) string {
 	t.Helper()
-	dir := t.TempDir()
 	if module, _, foreign := strings.Cut(m.changes[0].file, "//"); foreign {
-		return m.writeModule(t, root, dir, module)
+		return m.writeModule(t, root, t.TempDir(), module)
 	}
-	replace := engineOverlay(t)
+	overlay := testnode.NewOverlay(t)
 	for _, c := range m.changes {
-		path := filepath.Join(root, c.file)
-		replace[path] = filepath.Join(dir, filepath.Base(c.file))
-		c.make(t, path, replace[path])
+		overlay.Replace(c.file, c.old, c.new)
 	}
-	b, err := json.Marshal(map[string]map[string]string{"Replace": replace})
-	if err != nil {
-		t.Fatal(err)
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(overlay, b, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return overlay
-}
-
-// engineOverlay returns the files that make replaces to patch wazero. Go takes
-// only one overlay, so a mutant's has to include them.
-func engineOverlay(t *testing.T) map[string]string {
-	t.Helper()
-	overlay := struct{ Replace map[string]string }{Replace: map[string]string{}}
-	for flag := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
-		path, ok := strings.CutPrefix(flag, "-overlay=")
-		if !ok {
-			continue
-		}
-		b, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := json.Unmarshal(b, &overlay); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return overlay.Replace
+	return overlay.Write()
 }
 
 // writeModule copies another Go module, because an overlay cannot change its
@@ -280,11 +246,10 @@ func (m *mutant) writeModule(t *testing.T, root, dir, module string) string {
 		if err := os.Chmod(path, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		c.make(t, path, path)
+		testnode.CopyReplacing(t, path, path, c.old, c.new)
 	}
 	for _, name := range []string{"go.mod", "go.sum"} {
-		path := filepath.Join(root, name)
-		b, err := os.ReadFile(cmp.Or(engineOverlay(t)[path], path))
+		b, err := os.ReadFile(testnode.NewOverlay(t).Path(name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -296,19 +261,4 @@ func (m *mutant) writeModule(t *testing.T, root, dir, module string) string {
 		}
 	}
 	return filepath.Join(dir, "go.mod")
-}
-
-// make writes a copy of a file with the change.
-func (c *change) make(t *testing.T, from, to string) {
-	t.Helper()
-	code, err := os.ReadFile(from)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n := strings.Count(string(code), c.old); n != 1 {
-		t.Fatalf("%s has the place %d times that is to be changed: the code has moved on, and this list must follow", c.file, n)
-	}
-	if err := os.WriteFile(to, []byte(strings.Replace(string(code), c.old, c.new, 1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
 }
