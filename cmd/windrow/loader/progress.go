@@ -24,7 +24,7 @@ func showProgress(a *cli.App) (watch func(sent, size int64), done func()) {
 	activity := terminal.StartActivity(a.Err, "uploading")
 	return func(sent, size int64) {
 		if sent < size {
-			activity.Set(fmt.Sprintf("uploading  %s  %s of %s", terminal.Bar(float64(sent)/float64(size)), terminal.Size(sent), terminal.Size(size)))
+			activity.Set(fmt.Sprintf("uploading %s of %s", terminal.Size(sent), terminal.Size(size)))
 		} else {
 			activity.Set("the node is compiling and importing; a first push takes longest")
 		}
