@@ -84,6 +84,15 @@ func sandboxes(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer n.Kill()
+	// Until the node knows how much memory this task uses, it reserves the limit for each attempt, and starts only a few.
+	release <- struct{}{}
+	if err := n.send(http.MethodPost, "/v1/tasks?wait=60s", "application/json", []byte(fetch("/"))); err != nil {
+		return err
+	}
+	if len(arrived) == 0 {
+		return errors.New("the first task has sent no request")
+	}
+	<-arrived
 	var medians []time.Duration // with new sandboxes, then with the same ones
 	var memory []int64
 	for range 2 {
