@@ -125,7 +125,7 @@ var mutants = []mutant{
 // simulated has the promises that the simulation must notice, too, with a part of its finding. The others need real
 // sandboxes, files, certificates or power cuts. A tick that fires without end keeps the virtual time from passing.
 var simulated = map[string]string{
-	"an acknowledged task is on a majority":              "not_found|not linearizable|differs between nodes|has failed|panic",
+	"an acknowledged task is on a majority":              "not_found|not linearizable|differs between nodes|has two ends|has failed|panic",
 	"an idempotency key makes one task":                  "has created",
 	"an unknown outcome is said to be unknown":           "nothing was done|not linearizable",
 	"a lost worker's tasks go to others":                 "still waits",
