@@ -38,14 +38,15 @@ func (b *bench) newPythonNode(ctx context.Context) (*node, time.Duration, error)
 }
 
 // startPython starts a node that has the application but no sandbox, and whose connection api leads to a URL. All rounds
-// share its data folder, because a first push takes long. The caller kills it.
+// share its data folder, because a first push takes long. The caller stops it: after a kill,
+// the first tasks could be assigned to the old session, and Celery's tasks are not delivered twice.
 func (b *bench) startPython(ctx context.Context, api string, flags ...string) (*node, error) {
 	if b.python == nil {
 		n, _, err := b.newPythonNode(ctx)
 		if err != nil {
 			return nil, err
 		}
-		n.Kill()
+		n.Stop()
 		n.Env = nil
 		b.python, b.nodes = n, nil
 	}
@@ -83,7 +84,7 @@ func sandboxes(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	defer n.Kill()
+	defer n.Stop()
 	// Until the node knows how much memory this task uses, it reserves the limit for each attempt, and starts only a few.
 	release <- struct{}{}
 	if err := n.send(http.MethodPost, "/v1/tasks?wait=60s", "application/json", []byte(fetch("/"))); err != nil {
@@ -138,7 +139,7 @@ func waiting(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	defer n.Kill()
+	defer n.Stop()
 	begun := time.Now()
 	if err := n.send(http.MethodPost, "/v1/tasks/batch", "application/x-ndjson", batchOf(fetch("/"), count)); err != nil {
 		return err
