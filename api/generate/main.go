@@ -52,8 +52,8 @@ func generate(root string) (map[string]string, error) {
 		"sdk/javascript/windrow/options.d.ts":        javascriptTypes(options),
 		"sdk/javascript/windrow/src/declared.js":     javascriptOptions(options),
 		"api/ui/src/settings/connectionTypes.js":     uiConnectionTypes(),
-		"docs/reference/options.md":                              optionTables(options),
-		"docs/guides/connections.md":                        connectionTable(),
+		"docs/reference/options.md":                  optionTables(options),
+		"docs/guides/connections.md":                 connectionTable(),
 	}
 	for path, content := range files {
 		switch filepath.Ext(path) {
