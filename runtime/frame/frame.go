@@ -40,7 +40,7 @@ type Kind byte
 // Kinds of frames.
 const (
 	KindLoad          Kind = 1 // parent: module to load; the first frame
-	KindAttempts      Kind = 2 // parent: attempts to run in this order
+	KindAttempts      Kind = 2 // parent: attempts to run in this order; none to wake a cancelled one
 	KindReady         Kind = 3 // child: the module is loaded and the protection layers are active
 	KindFailed        Kind = 4 // child: loading has failed; the last frame
 	KindMessages      Kind = 5 // child: results, log, progress and host calls

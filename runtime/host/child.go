@@ -273,6 +273,15 @@ func (c *child) trim() {
 	}
 }
 
+// wake sends a frame without attempts, so that a waiting attempt looks at the status page.
+func (c *child) wake(h *Host) {
+	if c.writes || c.dying != "" {
+		return
+	}
+	c.out = frame.End(frame.Begin(c.out, frame.KindAttempts))
+	c.write(h)
+}
+
 // writtenEvent reports that a long frame was written. The error can be ignored:
 // the child is then dead or dying, and its reader reports that.
 type writtenEvent struct {

@@ -323,6 +323,7 @@ func (e interruptEvent) apply(l *loop) {
 				continue
 			}
 			c.page.Cancel(c.first + uint64(i))
+			c.wake(l.h)
 			j.graceEnds = l.now
 			if j.a.Module.Kind != KindCommand { // a command has no way to find out
 				j.graceEnds += int64(frame.CancelGrace)

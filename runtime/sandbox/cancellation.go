@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"encoding/json"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -25,8 +26,10 @@ type cancellation struct {
 const (
 	// graceShare is the largest part of a timeout that is set aside for the clean-up: a tenth.
 	graceShare = 10
-	// cancelCheckEvery is the interval at which a blocked POLL looks at the status page.
+	// cancelCheckEvery is the interval at which a blocked POLL looks at the status page, if the parent cannot wake it.
 	cancelCheckEvery = 100 * time.Millisecond
+	// wakeableCheckEvery is the interval if it can. The parent sends no wake-up while it is writing another frame.
+	wakeableCheckEvery = time.Second
 )
 
 func newCancellation(page *frame.StatusPage, a *frame.Attempt, began time.Time) cancellation {
@@ -67,15 +70,20 @@ func (r *runner) cancelled(arg []byte) uint64 {
 }
 
 // awaitOrCancel works like await, but also ends at a new cancellation, which it reports.
+//
+// The parent marks a cancellation on the status page, and then sends an empty frame. Waiting for that is much cheaper than
+// looking at the page often, because each wake-up also wakes Go's scheduler. It only works while the pipe is otherwise empty.
 func (r *runner) awaitOrCancel(list []unix.PollFd, milliseconds int32) bool {
 	c := &r.host.cancellation
 	end := time.Now().Add(time.Duration(milliseconds) * time.Millisecond)
+	watched, interval := append(slices.Clip(list), unix.PollFd{Fd: frame.FDToChild, Events: unix.POLLIN}), wakeableCheckEvery
+	fromParent := &watched[len(list)]
 	for {
 		if cause := c.cause(); cause != "" && cause != c.polled {
 			c.polled = cause
 			return true
 		}
-		step := cancelCheckEvery
+		step := interval
 		if left := time.Until(c.timeoutAt); left > 0 {
 			step = min(step, left)
 		}
@@ -83,7 +91,13 @@ func (r *runner) awaitOrCancel(list []unix.PollFd, milliseconds int32) bool {
 		if last {
 			step = max(time.Until(end), 0)
 		}
-		if r.await(list, int32((step+time.Millisecond-1).Milliseconds())) > 0 || last {
+		ready := r.await(watched, int32((step + time.Millisecond - 1).Milliseconds()))
+		copy(list, watched)
+		if fromParent.Revents != 0 {
+			*fromParent, interval = unix.PollFd{Fd: -1}, cancelCheckEvery // poll ignores a negative descriptor
+			ready, last = ready-1, false
+		}
+		if ready > 0 || last {
 			return false
 		}
 	}
