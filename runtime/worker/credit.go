@@ -4,11 +4,11 @@ import "time"
 
 // Parameters of the credit.
 const (
-	// horizon is the work to prefetch for each core. It covers the time of a commit, but
-	// is little enough to hand back.
-	horizon = 8 * time.Millisecond
+	// horizon is the work to prefetch for each core. It covers the time of a commit, which
+	// syncs the log twice, but is little enough to hand back.
+	horizon = 16 * time.Millisecond
 	// maxPrefetch limits the prefetched tasks if attempts are very short.
-	maxPrefetch = 512
+	maxPrefetch = 1024
 	// firstPause is the time for which a worker asks for no more than its host could
 	// begin, after the host has handed work back. It doubles while asking for more has
 	// no success.

@@ -26,10 +26,10 @@ func TestPrefetch(t *testing.T) {
 		least, mostly uint32
 	}{
 		{10 * time.Microsecond, maxPrefetch, maxPrefetch},
-		{100 * time.Microsecond, 80, 160},
-		{time.Millisecond, 8, 16},
-		{6 * time.Millisecond, 1, 2},
-		{17 * time.Millisecond, 0, 0},
+		{100 * time.Microsecond, 160, 320},
+		{time.Millisecond, 16, 32},
+		{12 * time.Millisecond, 1, 2},
+		{33 * time.Millisecond, 0, 0},
 		{time.Second, 0, 0},
 	} {
 		c := newCredit(4, 2)
