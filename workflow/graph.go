@@ -320,6 +320,9 @@ func (g *Graph) Kind(n uint32) Kind { return g.nodes[n].kind }
 // final state of the run.
 func (g *Graph) Callback(n uint32) bool { return g.nodes[n].cb }
 
+// RunsDespiteCancel reports whether a node can run even though its run was cancelled, as a teardown does.
+func (g *Graph) RunsDespiteCancel(n uint32) bool { return g.nodes[n].stays() }
+
 // AllowsFailure reports whether the workflow handles a failure of the node.
 func (g *Graph) AllowsFailure(n uint32) bool { return g.nodes[n].allowFailure }
 

@@ -69,6 +69,9 @@ func (cs *children) start(t *task, r *command.TaskResult, rejected bool) *queue.
 	for i, id := range b.started {
 		child := cs.runTable.byID[id]
 		child.lineage = descend(parent, "", calls, earlier+uint32(i))
+		if child.paused && (o.Defer == nil || !slices.Contains(o.Defer.Wait, id)) {
+			child.paused = false // a resume reaches only the runs that a task waits for
+		}
 		if o.Waits() || fails && t.extra.isDurable() { // a failed call can be resumed
 			child.holder, child.ofFunction = t.ref().call, true
 		}

@@ -38,7 +38,7 @@ func (rt *runTable) adopt(t *task, r *run) {
 	}
 	rt.dirty.run(r)
 	if parent := rt.runOf(t.ref()); parent != nil {
-		r.paused, r.ofFunction = r.paused || parent.paused && t.extra.cancelling() == nil, parent.ofFunction
+		r.paused, r.ofFunction = r.paused || parent.pauses(t.id) && t.extra.cancelling() == nil, parent.ofFunction
 		if r.kind == command.KindItems { // in case it ends after its parent
 			r.ttl = max(r.ttl, parent.ttl)
 		}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -95,5 +96,67 @@ func TestPause_holdsItemsThatAreAlreadyQueued(t *testing.T) {
 	}
 	if len(running)+len(resumed) != items {
 		t.Errorf("%d items ran before the pause and %d after it, want %d in total", len(running), len(resumed), items)
+	}
+}
+
+// Revoking a large map takes several entries, and none of them may start an item.
+func TestPause_holdsItemsUntilACancelHasRevokedThem(t *testing.T) {
+	r := newRig(t)
+	run := mapRun(1, 50)
+	r.do(&command.Submit{Namespace: "default", Runs: []command.NewRun{run}})
+	r.drain()
+	r.do(&command.ControlRun{Namespace: "default", ID: run.ID, Action: command.ActionPause})
+	r.worker("w", 10)
+	r.drain()
+
+	r.m.max.entryBudget = 80
+	started := r.do(&command.ControlRun{Namespace: "default", ID: run.ID, Action: command.ActionCancel}).Effects.Assigned
+	for range 20 {
+		started = append(started, r.do(&command.Continue{Budget: 20}).Effects.Assigned...)
+	}
+	if len(started) > 0 {
+		t.Errorf("the cancel has started %d items", len(started))
+	}
+	if _, open := r.m.Run(run.ID); open {
+		t.Error("the run has not ended")
+	}
+}
+
+func TestPause_doesNotHoldTheTeardownMapOfACancelledRun(t *testing.T) {
+	for _, cancelFirst := range []bool{true, false} {
+		setup, teardown := step("setup"), step("teardown", 0)
+		setup.Setup = true
+		teardown.Teardown, teardown.Rule, teardown.Decide = true, workflow.SetupSuccess, workflow.DecideBeforeTask
+		r := newFlowRig(t, command.WorkflowOptions{}, setup, teardown)
+		r.complete(r.worker, r.start(1)[0], done("1"))
+		r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionPause})
+
+		v := r.m.Deciding()[0]
+		commands := []command.Command{
+			&command.Decide{ID: v.ID, Resumes: v.Decisions, Suspend: &command.Suspend{Runs: []command.NewRun{mapRun(9, 2)}}},
+			&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionCancel},
+		}
+		if cancelFirst {
+			slices.Reverse(commands)
+		}
+		started := 0
+		for _, c := range commands {
+			started += len(r.do(c).Effects.Assigned)
+		}
+		if started != 2 {
+			t.Errorf("cancel first %v: %d items of the teardown have started, want 2", cancelFirst, started)
+		}
+	}
+}
+
+// A resume finds only the child runs that a task waits for, so any other would stay paused forever.
+func TestPause_sparesChildRunsThatNoTaskWaitsFor(t *testing.T) {
+	r := newFlowRig(t, command.WorkflowOptions{}, step("a"), step("b", 0))
+	a := r.start(1)[0]
+	r.do(&command.ControlRun{Namespace: "default", ID: runNo(1), Action: command.ActionPause})
+	result := command.TaskResult{ID: a.ID, Fence: a.Fence, Runs: []command.NewRun{childRun(2, 1, "mod")}, Outcome: done("1")}
+	started := r.do(&command.Complete{Session: r.worker, Results: []command.TaskResult{result}}).Effects.Assigned
+	if len(started) != 1 || started[0].ID.Run() != childID(2) {
+		t.Errorf("got %d tasks, want only the task of the child run", len(started))
 	}
 }

@@ -440,12 +440,23 @@ func (rs *runs) pauseRun(r *run, pause bool) {
 	rs.wakeRun(r)
 }
 
+// pauses reports whether a run is paused for one of its tasks. A cancel ends the pause for the teardowns,
+// which still have to run. The other tasks stay paused until they are revoked, which can take several entries.
+func (r *run) pauses(task queue.ID) bool {
+	if !r.paused || !r.progress.Cancelled() {
+		return r.paused
+	}
+	g := r.progress.Graph()
+	n, _ := g.At(task.Ordinal() - 1)
+	return n == workflow.NoNode || !g.RunsDespiteCancel(n)
+}
+
 // isHeldByPause reports whether a task must not start because its run is paused. The tasks of a map are
 // all in their queue from the start, so it is not enough that a paused run creates no tasks. A task that has
-// already begun continues, and so do the teardowns of a cancelled run.
+// already begun continues.
 func (rt *runTable) isHeldByPause(t *task) bool {
 	r := rt.runOf(t.ref())
-	if r == nil || !r.paused || r.progress.Cancelled() {
+	if r == nil || !r.pauses(t.id) {
 		return false
 	}
 	return t.ended() == 0 && t.extra.continuationOrNil() == nil
@@ -482,18 +493,21 @@ func (rs *runs) passPause(r *run) bool {
 		}
 		t := rs.taskTable.byID[r.id.Plus(r.progress.Place(n)+p.index+1)]
 		p.index++
-		if t != nil && t.Where == match.Held && !rs.runTable.isHeldByPause(t) {
+		if t == nil {
+			continue
+		}
+		if t.Where == match.Held && !rs.runTable.isHeldByPause(t) {
 			rs.queues.matching.Push(&t.Item, rs.queues.flowOf(t), rs.entry.Now)
 			return true
 		}
-		rs.pauseChildren(t, r.paused)
+		rs.pauseChildren(t, r.pauses(t.id))
 	}
 	return true
 }
 
 // pauseChildren pauses or resumes the child runs that a task waits for.
 func (rs *runs) pauseChildren(t *task, pause bool) {
-	if t == nil || t.extra == nil || t.extra.deferral == nil {
+	if t.extra == nil || t.extra.deferral == nil {
 		return
 	}
 	for _, id := range t.extra.deferral.wait {
