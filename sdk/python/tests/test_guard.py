@@ -2,6 +2,7 @@
 
 import dataclasses
 import datetime
+import functools
 import importlib.util
 import json
 import pathlib
@@ -72,6 +73,12 @@ class Guard(unittest.TestCase):
             (lambda r: f"{r.n}"[1:3], "in a task"),
             (lambda r: f"{str(r.n):>4}", "a format"),
             (lambda r: "7" in f"{r.n}", "comparison"),
+            (lambda r: "7" in [f"{r.n}"], "comparison"),
+            (lambda r: [f"{r.n}"] == ["7"], "comparison"),
+            (lambda r: [f"{r.n}"].count("7"), "count"),
+            (lambda r: "7".replace(f"{r.n}", ""), "replace"),
+            (lambda r: sum(1 for _ in f"{r.n}"), "a loop"),
+            (lambda r: [1 for text in [f"{r.note}"] if text], "a condition"),
             (lambda r: {"7": 1}.get(f"{r.n}"), "get"),
             (lambda r: urllib.parse.quote(f"{r.n}"), "quote"),
             (lambda r: json.dumps({"n": f"{r.n}"}), "dumps"),
@@ -91,6 +98,18 @@ class Guard(unittest.TestCase):
                 using(function).describe()
         with self.assertRaisesRegex(DefinitionError, "cannot apply match"):
             using(matched).describe()
+
+    def test_checks_helpers_that_are_called_indirectly(self):
+        class Default:
+            def __call__(self, note):
+                return "none" if note is None else note
+
+        for function in (
+            lambda r: Default()(r.note),
+            lambda r: functools.partial(Default().__call__, r.note)(),
+            lambda r: list(map(Default().__call__, [r.note])),
+        ):
+            self.assertRaisesRegex(DefinitionError, "only the run knows", using(function).describe)
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic_core"), "needs pydantic")
     @needs_node

@@ -112,6 +112,48 @@ def by_name():
     load().after("second")
 
 
+def parallel_on_both_sides():
+    workflow.parallel(clear(), clear()) >> workflow.parallel(load(), load()) >> [clear(), clear()]
+
+
+def list_before_parallel():
+    [clear(), clear()] >> workflow.parallel(load(), load())
+
+
+def beside_an_approval():
+    answer = workflow.approve("Load?")
+    clear(load(), answer)
+
+
+def after_an_optional_step(full: bool):
+    clear().when(full)
+    load()
+
+
+def after_a_block(full: bool):
+    with workflow.when(full):
+        cleared = clear()
+    cleared >> load()
+
+
+def after_a_block_in_any_case(full: bool):
+    with workflow.when(full):
+        cleared = clear() >> clear()
+    cleared >> load().when(full) >> load().set(trigger_rule="none_failed")
+
+
+def same_group_twice():
+    with workflow.group("import", queue="heavy"):
+        rows = load()
+    with workflow.group("import"):
+        load(rows)
+
+
+def signatures():
+    [load.s(region) for region in ("eu", "us")]
+    clear()
+
+
 def finally_early():
     try:
         work = load()
@@ -181,6 +223,7 @@ class Order(unittest.TestCase):
             after_parallel_steps,
             in_two_groups,
             shared_by_parallel_steps,
+            beside_an_approval,
             lambda: [clear.map([1]), load()] and None,
             lambda: [workflow.external("other")(), load()] and None,
             lambda: [workflow.signal("ready"), load()] and None,
@@ -200,12 +243,20 @@ class Order(unittest.TestCase):
             in_ordered_groups,
             with_a_teardown,
             by_name,
+            parallel_on_both_sides,
+            list_before_parallel,
+            after_a_block_in_any_case,
             without_steps_inside,
             lambda: load(clear(), clear()),
             lambda: {"clear": clear(), "load": load()},
         ):
             with self.subTest(function.__code__.co_firstlineno):
                 describe(function)
+
+    def test_does_not_let_a_skipped_step_skip_later_ones_unnoticed(self):
+        for function in (after_an_optional_step, after_a_block):
+            with self.subTest(function.__name__):
+                self.assertRaisesRegex(DefinitionError, 'trigger_rule="none_failed"', describe, function)
 
     def test_refuses_statements_that_a_graph_does_not_have(self):
         for function, fix in (
@@ -216,6 +267,9 @@ class Order(unittest.TestCase):
             (lambda: asynchronous(), "remove async"),
             (generator, "remove yield"),
             (lazy, "workflow.parallel"),
+            (signatures, "adds no step"),
+            (same_group_twice, "a name of its own"),
+            (lambda: [clear()] >> [load()], r"workflow.parallel\(a, b\) >>"),
             (lambda: load() >> clear().set(trigger_rule="always"), "waits for nothing.*all_done"),
             (always_in_a_group, "waits for nothing.*all_done"),
         ):

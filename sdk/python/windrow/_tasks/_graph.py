@@ -33,6 +33,11 @@ def check(definition: dict[str, Any], builder: Builder, returned: Any) -> None:
             fault = f"would receive {found[0]} unchanged: use an f-string with a parameter, a result or workflow.run.logical_date"
         elif _trigger_rule(node, definition) == "always":
             fault = 'would start with the run, because the rule "always" waits for nothing: use trigger_rule="all_done"'
+        elif _trigger_rule(node, definition) is None and (optional := _in_another_block(step, builder)):
+            fault = (
+                f"is outside the workflow.when block of {optional}, but would be skipped together with it:"
+                ' move it into the block, or add .set(trigger_rule="none_failed") to run it in both cases'
+            )
         if fault := fault or _missing_input(step, builder):
             raise DefinitionError(f"{step._line}: step {name} {fault}")
     if returned is not None and steps:
@@ -46,6 +51,17 @@ def _trigger_rule(node: dict[str, Any], definition: dict[str, Any]) -> str | Non
     groups = [definition["groups"].get(".".join(path[:depth]), {}) for depth in range(len(path), 0, -1)]
     rules = (options.get("trigger_rule") for options in (node, *groups, definition.get("defaults", {})))
     return next(filter(None, rules), None)
+
+
+def _in_another_block(step: Step, builder: Builder) -> str:
+    """Names a step that only precedes this one, in a ``workflow.when`` block whose condition this one lacks, or returns ""."""
+    if "teardown_of" in step._node:
+        return ""
+    for other in builder.steps_in(" ".join(step._node.get("after", ()))):
+        lacks_condition = any(code not in step._node.get("when", "") for code in other._blocks)
+        if lacks_condition and not any(other is used for used in builder.inputs(step)):
+            return other._name
+    return ""
 
 
 def _missing_input(step: Step, builder: Builder) -> str:

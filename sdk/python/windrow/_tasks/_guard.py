@@ -30,12 +30,15 @@ from ._context import Context
 from ._values import Value
 
 _GLOBAL = "__windrow_guard__"
+_TRY = (ast.Try, getattr(ast, "TryStar", ast.Try))  # Python 3.10 has no except*
 _READ_THE_FRAME = (locals, globals, vars, dir, eval, exec, breakpoint)
 _PASS_VALUES_ON = frozenset(
     "join format format_map replace substitute dedent cleandoc append extend insert update setdefault getattr setattr cast copy"
     " deepcopy asdict sum reduce print debug info warning".split()
 )
 """The functions of Python and of libraries that can receive a value, or an f-string with one, because they do not look at it."""
+_COMPARE_ITEMS = frozenset({"count", "index", "remove", "sort"})
+"""The methods of a list that look at its items."""
 _CHANGING = frozenset(
     "date.today datetime.today datetime.now datetime.utcnow time time_ns uuid1 uuid4 uuid7 token_hex token_urlsafe now today".split()
 )
@@ -86,14 +89,23 @@ def constant(value: Any, what: str) -> Any:
     return value
 
 
+def compared(value: Any, what: str) -> Any:
+    """Returns an operand of a comparison, unless it is or contains a text with a placeholder."""
+    for part in _leaves(value, 5):
+        known(part, what)
+    return value
+
+
 def equal(a: Any, b: Any, negated: bool) -> Any:
     """Replaces ``a == b``."""
+    if not any(isinstance(side, (Value, str)) for side in (a, b)):  # Python would compare their parts
+        compared([a, b], "this comparison")
     a, b = (Value(_values.literal(side), True, str) if _values.has_placeholder(side) else side for side in (a, b))
     return a != b if negated else a == b
 
 
 def tested(value: Any) -> Any:
-    """Returns the operand of ``if``, ``and``, ``or`` or ``not``."""
+    """Returns the operand of ``if``, ``while``, ``assert``, ``and``, ``or`` or ``not``."""
     return known(value, "a condition") if _values.can_be_empty(value) else value
 
 
@@ -134,8 +146,9 @@ def entered(manager: Any) -> Any:
 
 def dropped(value: Any) -> None:
     """Refuses a statement whose value would add its steps only if something consumed it."""
-    if isinstance(value, CanvasForm):
-        raise DefinitionError(f"this line adds no step: {as_step(value)}")
+    for part in _leaves(value, 1):
+        if isinstance(part, CanvasForm):
+            raise DefinitionError(f"this line adds no step: {as_step(part)}")
     if isinstance(value, (map, filter, types.GeneratorType)):
         raise DefinitionError(
             "this line adds no step, because nothing consumes its iterator: pass it to workflow.parallel"
@@ -170,7 +183,7 @@ class _Formatter(string.Formatter):
 
 
 def _leaves(value: Any, depth: int) -> Iterator[Any]:
-    if depth and type(value) in (list, tuple, dict):
+    if depth and type(value) in (list, tuple, set, dict):
         for part in value.values() if isinstance(value, dict) else value:
             yield from _leaves(part, depth - 1)
     else:
@@ -191,6 +204,12 @@ def guarded(function: Any) -> Any:
         sys.modules.get("random"), "_inst", ...
     ):
         raise DefinitionError(f"{function.__name__}() would run once, at the upload: call it in a task")
+    if function is map:
+        return lambda mapped, *iterables: map(guarded(mapped), *iterables)
+    if isinstance(function, functools.partial):
+        return functools.partial(guarded(function.func), *function.args, **function.keywords)
+    if _is_own(inspect.getattr_static(type(function), "__call__", None)):
+        return guarded(function.__call__)
     if isinstance(function, types.MethodType):
         return types.MethodType(guarded(function.__func__), function.__self__)
     if isinstance(function, types.FunctionType):
@@ -219,6 +238,10 @@ def guarded(function: Any) -> Any:
             )
         if name == "format" and isinstance(form := getattr(function, "__self__", None), str):
             _Formatter().vformat(form, args, kwargs)
+        if name in _COMPARE_ITEMS:
+            compared(getattr(function, "__self__", None), name)
+        if name == "replace" and args:
+            known(args[0], name)
         if name not in _PASS_VALUES_ON or function is format:
             check = known if name in ("format", "len") else constant  # a Value implements these two
             for part in _leaves([*args, *kwargs.values()], 1 if name in ("len", "iter") else 5):
@@ -226,6 +249,11 @@ def guarded(function: Any) -> Any:
         return function(*args, **kwargs)
 
     return call
+
+
+def _is_own(function: Any) -> bool:
+    """Reports whether a value is a function in the user's code."""
+    return isinstance(function, types.FunctionType) and _traceback.package(function.__code__.co_filename) is None
 
 
 def check_defaults(function: Any) -> None:
@@ -318,7 +346,7 @@ class _Checks(ast.NodeTransformer):
             ):
                 node.value = _call("unused", self.visit(node.value))
                 return node
-            case ast.Expr(ast.Call() | ast.GeneratorExp()):
+            case ast.Expr(ast.Call() | ast.GeneratorExp() | ast.ListComp() | ast.List() | ast.Tuple()):
                 node.value = _call("dropped", self.visit(node.value))
                 return node
         match self.generic_visit(node):
@@ -327,7 +355,7 @@ class _Checks(ast.NodeTransformer):
             case ast.Compare(left, [ast.Eq() | ast.NotEq() as sign], [right]):
                 return _call("equal", left, right, isinstance(sign, ast.NotEq))
             case ast.Compare(left, signs, others) as compare:
-                check = "known" if len(signs) == 1 else "constant"
+                check = "compared" if len(signs) == 1 else "constant"
                 compare.left, *compare.comparators = (_call(check, side, "this comparison") for side in (left, *others))
             case ast.Call() as call:
                 call.func = _call("guarded", call.func)
@@ -339,14 +367,19 @@ class _Checks(ast.NodeTransformer):
                 field.value = _call("known", value, "a format")
             case ast.BinOp(left, ast.Mod(), right):
                 return _call("modulo", left, right)
-            case ast.If() | ast.IfExp() as choice:
+            case ast.If() | ast.IfExp() | ast.While() | ast.Assert() as choice:
                 choice.test = _call("tested", choice.test)
+            case ast.For() as loop:
+                loop.iter = _call("known", loop.iter, "a loop")
+            case ast.comprehension() as clause:
+                clause.iter = _call("known", clause.iter, "a loop")
+                clause.ifs = [_call("tested", test) for test in clause.ifs]
             case ast.BoolOp(_, values):
                 values[:-1] = [_call("tested", value) for value in values[:-1]]
             case ast.UnaryOp(ast.Not(), value) as negation:
                 negation.operand = _call("tested", value)
-            case ast.Try(body) as block:
-                block.body = [_without_steps(body)]  # sees an error before the handlers do
+            case block if isinstance(block, _TRY):
+                block.body = [_without_steps(block.body)]  # sees an error before the handlers do
                 return ast.copy_location(_without_steps([block]), block)
             case ast.withitem(manager) as item:
                 item.context_expr = _call("entered", manager)

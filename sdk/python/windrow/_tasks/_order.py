@@ -1,7 +1,8 @@
 """Checks that a workflow does not rely on the order of its lines.
 
 Only dependencies order steps. A step whose result nobody uses is there for its effect, so a reader expects it to end before the
-steps on later lines begin. The workflow must therefore order each such pair, or declare it as parallel.
+steps on later lines begin. The same goes for an approval, even if its answer is used. The workflow must therefore order each
+such pair, or declare it as parallel.
 
 A set of steps is an int here, with the bit ``1 << i`` for the step with the number i.
 """
@@ -34,17 +35,31 @@ def check(builder: Builder, returned: Iterable[Step]) -> None:
     everything = (1 << len(steps)) - 1
     for i, step in enumerate(steps):
         later = everything >> (i + 1) << (i + 1)
-        if i not in used and "teardown_of" not in step._node and later & ~related[i]:
+        is_for_effect = i not in used or "approve" in step._node
+        if is_for_effect and "teardown_of" not in step._node and later & ~related[i]:
             raise _unordered(step, steps[next(_numbers(later & ~related[i]))])
 
 
 def _unordered(first: Step, second: Step) -> DefinitionError:
     a, b = f"{first._name}(…)", f"{second._name}(…)"
-    order = f"{b}.when(answer.approved)" if "approve" in first._node else f"{a} >> {b}"
+    if "approve" in first._node:
+        order = f"{b}.when(answer.approved)"
+    elif _can_be_skipped_alone(first, second):
+        order = (
+            f'{a} >> {b}.set(trigger_rule="none_failed"), so that {second._name} also runs if {first._name} is skipped'
+        )
+    else:
+        order = f"{a} >> {b}"
     return DefinitionError(
         f"{first._line}: {second._name} ({second._line}) could run before {first._name} has finished, because the order of lines"
         f" does not order steps. To run them in order, write {order}. To run them side by side, write workflow.parallel({a}, {b})"
     )
+
+
+def _can_be_skipped_alone(first: Step, second: Step) -> bool:
+    """Reports whether the first step has a condition that the second lacks, or only reacts to failures."""
+    reacts_to_failures = first._node.get("trigger_rule") in ("one_failed", "all_failed")
+    return reacts_to_failures or first._node.get("when", "") not in second._node.get("when", "")
 
 
 def _ancestors_and_descendants(builder: Builder) -> tuple[list[int], list[int]]:

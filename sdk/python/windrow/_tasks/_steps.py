@@ -73,8 +73,9 @@ class Step(Value):
         self._node = node
         if builder.path:
             node["group"] = builder.path
-        if builder.conditions:
-            node["when"] = " && ".join(builder.conditions)
+        self._blocks = [*builder.conditions]  # the conditions of the workflow.when blocks around it
+        if self._blocks:
+            node["when"] = " && ".join(f"({code})" for code in self._blocks)
         builder.steps.append(self)
 
     def __repr__(self) -> str:
@@ -118,11 +119,7 @@ class Step(Value):
         return self
 
     def __rshift__(self, other: Any) -> Any:
-        steps = other if isinstance(other, (list, tuple)) else [other]
-        building().side_by_side(steps)  # refuses other values
-        for step in steps:
-            step.after(self)
-        return other
+        return _before(self, other)
 
     def __rrshift__(self, other: Iterable[Any]) -> Step:
         return self.after(*other)
@@ -158,6 +155,8 @@ class Group:
     def __init__(self, name: str, options: dict[str, Any]) -> None:
         builder = building()
         self.path = f"{builder.path}.{name}" if builder.path else name
+        if self.path in builder.groups:
+            raise DefinitionError(f"another group is called {self.path}: give each group a name of its own")
         self.options = _options.options(options, GROUP, f"group {name}")
         builder.groups[self.path] = self.options
 
@@ -176,11 +175,30 @@ class Group:
     __rshift__, __rrshift__ = Step.__rshift__, Step.__rrshift__
 
 
+class Parallel(list[Any]):
+    """Steps and groups that can run at the same time. Unlike a plain list, it can be on both sides of ``>>``."""
+
+    def __rshift__(self, other: Any) -> Any:
+        return _before(self, other)
+
+    def __rrshift__(self, other: Iterable[Any]) -> Any:
+        return _before(list(other), self)
+
+
+def _before(first: Any, then: Any) -> Any:
+    """Implements ``first >> then``, and returns then. Each is a step, a group or a list of them."""
+    steps = then if isinstance(then, (list, tuple)) else [then]
+    building().side_by_side(steps)  # refuses other values
+    for step in steps:
+        step.after(first)
+    return then
+
+
 class Condition:
     """A block of steps that run only if a condition is true: ``with workflow.when(count > 0): …``"""
 
     def __init__(self, value: Any) -> None:
-        self._code = f"({truth(value)})"
+        self._code = truth(value)
 
     def __enter__(self) -> None:
         building().conditions.append(self._code)

@@ -119,6 +119,8 @@ def explained(error: BaseException) -> BaseException:
     names_a_value = re.search(r"\b(Value|Step|_Attribute|_IsNone|_LocalTime)\b", str(error))
     if isinstance(error, TypeError) and not isinstance(error, DefinitionError) and names_a_value:
         return refusal(f"use a result or a parameter in this way ({error})")
+    if isinstance(error, TypeError) and ">>: 'list' and 'list'" in str(error):
+        return DefinitionError("Python has no >> between two lists: write workflow.parallel(a, b) >> [c, d]")
     return error
 
 

@@ -309,7 +309,7 @@ class _Workflows(Explained):
         """Runs the steps of a ``with`` block only if a condition is true. Otherwise they are skipped."""
         return Condition(value)
 
-    def parallel(self, *steps: Any) -> list[Any]:
+    def parallel(self, *steps: Any) -> _steps.Parallel:
         """Declares that steps or groups can run at the same time, and returns them as a list::
 
             workflow.parallel(send_mail(), update_index())
@@ -324,7 +324,7 @@ class _Workflows(Explained):
             for step in (part if isinstance(part, Iterable) and not isinstance(part, is_single) else [part])
         ]
         _steps.building().side_by_side(listed)
-        return listed
+        return _steps.Parallel(listed)
 
     def map(
         self,
