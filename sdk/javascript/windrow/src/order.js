@@ -1,7 +1,8 @@
 // Checks that a workflow does not rely on the order of its lines.
 //
 // Only dependencies order steps. A step whose result nobody uses is there for its effect, so a reader expects it to end
-// before the steps on later lines begin. The workflow must therefore order each such pair, or declare it as parallel.
+// before the steps on later lines begin. The same goes for an approval, even if its answer is used. The workflow must
+// therefore order each such pair, or declare it as parallel.
 //
 // A set of steps is a BigInt here, with the bit 1n << i for the step with the number i.
 import { DefinitionError } from "./errors.js";
@@ -40,7 +41,8 @@ export function checkOrder({ steps, groups, members, parallel, alternatives, ret
 
   const used = new Set([...returned, ...steps.flatMap((step) => step.inputs)]);
   for (const [i, step] of steps.entries()) {
-    if (used.has(i) || step.node.teardown_of) continue;
+    const isForEffect = !used.has(i) || step.node.approve;
+    if (!isForEffect || step.node.teardown_of) continue;
     const unorderedLater = (bit(steps.length) - bit(i + 1)) & ~related[i];
     if (unorderedLater) throw unordered(step, steps[numbers(unorderedLater)[0]]);
   }
@@ -48,11 +50,22 @@ export function checkOrder({ steps, groups, members, parallel, alternatives, ret
 
 function unordered(first, second) {
   const [a, b] = [`${first.name}(…)`, `${second.name}(…)`];
-  const order = first.node.approve ? `${b}.when(answer.approved)` : `const first = ${a}; ${b}.after(first)`;
+  let order = `const first = ${a}; ${b}.after(first)`;
+  if (first.node.approve) {
+    order = `${b}.when(answer.approved)`;
+  } else if (canBeSkippedAlone(first.node, second.node)) {
+    order += `.set({ triggerRule: "none_failed" }), so that ${second.name} also runs if ${first.name} is skipped`;
+  }
   return new DefinitionError(
     `${first.line}: ${second.name} (${second.line}) could run before ${first.name} has finished, because the order of lines ` +
       `does not order steps. To run them in order, write ${order}. To run them side by side, write workflow.parallel(${a}, ${b})`,
   );
+}
+
+/** Reports whether the first step has a condition that the second lacks, or only reacts to failures. */
+function canBeSkippedAlone(first, second) {
+  const reactsToFailures = ["one_failed", "all_failed"].includes(first.trigger_rule);
+  return reactsToFailures || !(second.when ?? "").includes(first.when ?? "");
 }
 
 /** Returns the numbers of the steps for which each step waits. Steps that wait for a group do not wait for its teardowns. */

@@ -44,8 +44,8 @@ export function addSides(branch, sides) {
 }
 
 /** Refuses the rule with which a step would ignore the order that the function gives it. */
-export function checkTriggerRule({ triggerRule }) {
-  if (triggerRule === "always") {
+export function checkTriggerRule(options) {
+  if (wire(options).trigger_rule === "always") {
     throw new DefinitionError('a step with the rule "always" waits for nothing, and starts with the run: use triggerRule: "all_done"');
   }
 }
@@ -59,11 +59,11 @@ function settings({ teardownOf, ...options }) {
 /** Adds a step. As a value, it is the step's result, so that steps that use it run after it. */
 export function addStep(name, node) {
   const { steps, path, conditions } = current();
-  const entry = { task: name, name: name.replace(/\W/g, "_"), named: false, node: { ...node }, line: lineOf(new Error()) };
+  const entry = { task: name, name: name.replace(/\W/g, "_"), named: false, node: { ...node }, blocks: [...conditions], line: lineOf(new Error()) };
   const id = `\ufdd2${steps.length}\ufdd3`;
   steps.push(entry);
   if (path) entry.node.group = path;
-  if (conditions.length) entry.node.when = conditions.join(" && ");
+  if (conditions.length) entry.node.when = conditions.map((code) => `(${code})`).join(" && ");
   const step = value(`tasks${id}.result`, {
     named(other) {
       Object.assign(entry, { name: other, named: true });
@@ -91,6 +91,7 @@ export function addStep(name, node) {
 export function group(name, options, add) {
   if (typeof options === "function") [options, add] = [{}, options];
   const { groups, path: above } = current(), path = above ? `${above}.${name}` : name;
+  if (Object.hasOwn(groups, path)) throw new DefinitionError(`two groups are called ${path}: rename one of them`);
   groups[path] = settings(options);
   builder.path = path;
   run(add);
@@ -107,7 +108,7 @@ export function group(name, options, add) {
 
 /** Runs the steps that a function adds only if a condition is true. Otherwise they are skipped. */
 export function when(of, add) {
-  current().conditions.push(`(${condition(of)})`);
+  current().conditions.push(condition(of));
   run(add);
   builder.conditions.pop();
 }
@@ -125,7 +126,7 @@ const notOrdinary = () =>
   new DefinitionError("its function must not be async or a generator, because it only lists the steps. To await results, write a durable function with task");
 
 /** Calls the function of a workflow, and returns its steps and groups as in a definition. */
-export function build(add) {
+export function build(add, defaults) {
   if (builder) throw new DefinitionError("a workflow cannot be defined in another one");
   builder = { steps: [], groups: {}, path: "", conditions: [], parallel: [], alternatives: [], functions: [] };
   const params = value("params");
@@ -137,7 +138,7 @@ export function build(add) {
     for (const called of builder.functions) checkSource(called, stepNames);
     if (!builder.steps.length) throw new DefinitionError("it has no steps: call a task in its function");
     const final = finalNames(builder.steps);
-    check(builder, final, returned);
+    check(builder, final, returned, defaults);
     const built = definition(builder, final);
     for (const place of droppedCanvases.values()) {
       throw new DefinitionError(`${lineOf(place)}: this line builds a canvas, which adds no step: call the task itself, as in price(order)`);
@@ -175,7 +176,7 @@ function finalNames(steps) {
 }
 
 /** Checks that the graph means what its function seems to say. */
-function check({ steps: entries, groups, parallel, alternatives }, final, returned) {
+function check({ steps: entries, groups, parallel, alternatives }, final, returned, defaults) {
   const numbers = new Map(final.flatMap((name, i) => [[name, i], [`\ufdd2${i}\ufdd3`, i]]));
   const members = (name) => {
     if (numbers.has(name)) return [numbers.get(name)];
@@ -186,11 +187,26 @@ function check({ steps: entries, groups, parallel, alternatives }, final, return
     const marked = [...text.matchAll(mark)].filter(([, inExpression]) => inExpression).map(([, , i]) => Number(i));
     return { ...step, inputs: [...marked, ...[...text.matchAll(written)].flatMap(([, a, b]) => members(a ?? b))] };
   });
+  for (const step of steps) {
+    const around = Object.entries(groups).flatMap(([path, options]) => (`${step.node.group}.`.startsWith(`${path}.`) ? [options] : []));
+    const hasRule = step.node.teardown_of || [step.node, ...around, defaults].some((options) => options.trigger_rule);
+    const precedes = (step.node.after ?? []).map((name) => numbers.get(name)).filter((i) => i !== undefined && !step.inputs.includes(i));
+    if (!hasRule) for (const i of precedes) checkBlocks(steps[i], step);
+  }
   const awaited = new Set([...steps.map(({ node }) => node), ...Object.values(groups)].flatMap(({ after = [] }) => after.flatMap(members)));
   for (const i of steps.flatMap(({ inputs }) => inputs)) awaited.add(i);
   const last = steps.flatMap(({ node }, i) => (awaited.has(i) || node.teardown_of ? [] : [i]));
   const results = returnedSteps(returned, last.map((i) => final[i]), (step) => final[members(names.get(step))[0]]);
   checkOrder({ steps, groups, members, parallel, alternatives, returned: results.flatMap(members) });
+}
+
+/** Throws if the first step is in a workflow.when block whose condition the second lacks. */
+function checkBlocks(first, second) {
+  if (first.blocks.every((code) => second.node.when?.includes(code))) return;
+  throw new DefinitionError(
+    `${second.line}: ${second.name} is outside the workflow.when block of ${first.name}, but would be skipped together with it: ` +
+      'move it into the block, or add .set({ triggerRule: "none_failed" }) to run it in both cases',
+  );
 }
 
 /** Returns the names of the steps whose results the function returns. It throws unless they form the result of the run. */

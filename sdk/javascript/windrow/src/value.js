@@ -7,8 +7,15 @@ export const ALLOWED =
   "select a property, put them into a template literal, and use them in step.when(…) or task.map(…). " +
   "Do anything else in a task, or write a durable function, which is ordinary JavaScript";
 
+// The first refusal for the current workflow. It counts even if a helper has caught it, or if it has only rejected a promise.
+let refused;
+
 /** Returns the error for something that is not allowed. fix is an allowed way to write it, if there is one. */
-const refusal = (what, fix) => new DefinitionError(`a workflow cannot ${what}${fix ? ": " + fix : ""}. ${ALLOWED}`);
+function refusal(what, fix) {
+  const error = new DefinitionError(`a workflow cannot ${what}${fix ? ": " + fix : ""}. ${ALLOWED}`);
+  refused ??= error;
+  return error;
+}
 
 // A value in a text, until the text becomes part of a definition: its number and its code. The letters and the space
 // do not survive methods such as toLowerCase, so that a changed text no longer counts as a use of the value.
@@ -19,7 +26,8 @@ const codes = new WeakMap(); // the expression of each value
 const numbers = new WeakMap();
 let count = 0;
 
-// JavaScript cannot intercept if, ===, ! or typeof. So each value that the function selects must reach the definition.
+// JavaScript cannot intercept if, ===, ! or typeof. So each value that the function selects must reach the definition,
+// and so must each text that it makes of one.
 // This has the others by their numbers, with an error that knows their line.
 const unused = new Map();
 
@@ -40,8 +48,9 @@ function useAll(text, write) {
   });
 }
 
-/** Throws if the function of the workflow has only looked at a value. */
+/** Throws if the function of the workflow has gone on after a refusal, or has only looked at a value. */
 export function checkUsed() {
+  if (refused) throw new DefinitionError(`${lineOf(refused)}: ${refused.message}`);
   for (const place of unused.values()) {
     const fix = "pass it to a step, write a condition such as step.when(`${count} > 0`), or remove it";
     throw new DefinitionError(`${lineOf(place)}: ${refusal("test or change this value in JavaScript", fix).message}`);
@@ -58,11 +67,10 @@ export function member(name) {
 
 /** Returns a value with an expression. Its properties are its parts. Only a step has methods, and need not be used. */
 export function value(code, methods) {
-  const number = count++;
   const refuse = (what, fix) => () => {
     throw refusal(what, fix);
   };
-  const text = () => `${OPEN}${number}:${code}${CLOSE}`;
+  const text = () => `${OPEN}${track()}:${use(proxy)}${CLOSE}`;
   const proxy = new Proxy({}, {
     get(_, key) {
       if (methods && Object.hasOwn(methods, key)) return methods[key];
@@ -70,7 +78,11 @@ export function value(code, methods) {
       if (key === Symbol.toPrimitive) return (hint) => (hint === "string" ? text() : cannotCompute());
       if (key === Symbol.iterator) throw refusal("loop over this value", "run a task for each item with task.map(…)");
       if (key === "toJSON") throw refusal("convert this value, or use it in an option");
-      return typeof key === "symbol" || key === "then" ? undefined : value(use(proxy) + member(key));
+      if (key === "then") {
+        if (building) refusal("await a step", "remove async and await, and order steps with second().after(first)");
+        return undefined; // an error would only reject the promise
+      }
+      return typeof key === "symbol" ? undefined : value(use(proxy) + member(key));
     },
     set: refuse("assign to a property of this value", "set the options of a step with step.set({…})"),
     deleteProperty: refuse("delete a property of this value"),
@@ -79,9 +91,14 @@ export function value(code, methods) {
     getOwnPropertyDescriptor: refuse("inspect the properties of this value"),
   });
   codes.set(proxy, code);
-  numbers.set(proxy, number);
-  if (building && !methods) unused.set(number, new Error());
+  if (!methods) numbers.set(proxy, track());
   return proxy;
+}
+
+/** Returns the number for a new value or text, which counts as unused for now. */
+function track() {
+  if (building) unused.set(count, new Error());
+  return count++;
 }
 
 function cannotCompute() {
@@ -113,6 +130,7 @@ export function template(of) {
   if (of === null || typeof of !== "object") return of;
   if (typeof of.toJSON === "function") return template(of.toJSON());
   if (Array.isArray(of)) return of.map(template);
+  if (Object.keys(of).some((key) => key.includes(OPEN))) throw refusal("use a result or a parameter as a key", "build the object in a task");
   return Object.fromEntries(Object.entries(of).filter(([, part]) => part !== undefined).map(([key, part]) => [key, template(part)]));
 }
 
@@ -121,6 +139,7 @@ let building = false;
 /** Sets whether the function of a workflow runs at the moment. */
 export function setBuilding(on) {
   building = on;
+  refused = undefined;
   unused.clear();
   droppedCanvases.clear();
 }

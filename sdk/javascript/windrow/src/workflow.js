@@ -30,7 +30,7 @@ function define(name, { onSuccess, onFailure, onDeadline, ...options }, add) {
       name,
       ...timing(wire(options)),
       ...Object.fromEntries(callbacks.filter(([, tasks]) => tasks).map(([key, tasks]) => [key, [tasks].flat().map(called)])),
-      ...build(add),
+      ...build(add, wire(options.defaults ?? {})),
     };
   } catch (error) {
     error.message = `workflow ${name}: ${error.message}`;

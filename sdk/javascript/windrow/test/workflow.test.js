@@ -110,6 +110,8 @@ test("workflow_refusesMistakes", () => {
     "must be a constant": () => workflow.signal("paid", { default: read() }),
     "returns something else": () => { const rows = read(); sum(rows); return rows; },
     "two steps are called a": () => [read().named("a"), sum().named("a")],
+    "two groups are called a": () => void [1, 2].map(() => workflow.group("a", () => read())),
+    "waits for nothing": () => read().set({ trigger_rule: "always" }),
     "is not a duration": () => read().set({ timeout: 5 }),
   };
   for (const [message, build] of Object.entries(mistakes)) {
@@ -133,6 +135,7 @@ test("workflow_refusesStepsThatRelyOnTheOrderOfLines", () => {
     () => { for (const n of [1, 2]) read(n); },
     () => { const rows = read(); sum(rows); sum(rows); },
     () => { workflow.approve("?"); read(); },
+    () => { const answer = workflow.approve("?"); sum([read(), answer]); },
     () => { workflow.wait("1h"); read(); },
     () => { read.map([1]); workflow.external("other")(); },
     () => { workflow.parallel(read(), read()); sum([]); },
@@ -158,13 +161,42 @@ test("workflow_refusesStepsThatRelyOnTheOrderOfLines", () => {
   for (const [i, build] of ordered.entries()) define(`ordered${i}`, build);
 });
 
+test("workflow_letsNoSkippedStepSkipLaterOnesUnnoticed", () => {
+  const optional = (params) => {
+    let step;
+    workflow.when(params.full, () => (step = read()));
+    return step;
+  };
+  for (const build of [(params) => { read().when(params.full); sum([]); }, (params) => sum([]).after(optional(params))]) {
+    assert.throws(() => define("skips", build), /triggerRule: "none_failed"/);
+    workflows.delete("skips");
+  }
+  define("inBothCases", (params) => sum([]).after(optional(params)).set({ triggerRule: "none_failed" }));
+  define("withTheSameCondition", (params) => sum([]).after(optional(params)).when(params.full));
+});
+
 test("workflow_refusesWhatWouldBeDecidedAtTheUpload", () => {
+  const awaits = async () => void (await read());
+  const orNothing = (rows) => { try { return [...rows]; } catch { return [rows]; } };
   const refused = [
     [() => { const rows = read(); if (rows) sum(rows); }, /"if \(rows".*step\.when/],
     [() => { const { ok } = read(); sum(ok ? ok : []); }, /"ok \?"/],
     [(params) => read(params.limit ?? 5), /"params\.limit \?\?".*default in its schema/],
     [(params) => { const limit = params.limit; read(`${limit || 5}`); }, /"limit \|\|"/],
     [({ limit = 5 }) => read(limit), /limit = 5/],
+    [() => sum(read(1) ?? []), /"read\(1\) \?\?"/],
+    [() => { const a = read(), b = read(); sum(b ? [a, b] : []); }, /"b \?"/],
+    [() => { const rows = read(); sum(null === rows ? [] : rows); }, /"=== rows/],
+    [() => { const rows = read(); sum([rows, `${rows}`.length]); }, /workflow\.test\.js:\d+: .*cannot test or change/],
+    [() => { const name = read(); sum([name]).set({ queue: `${name}` }); }, /cannot test or change/],
+    [() => sum({ [read()]: 1 }), /as a key/],
+    [() => void awaits(), /workflow\.test\.js:\d+: .*remove async and await/],
+    [() => sum(orNothing(read())), /workflow\.test\.js:\d+: .*loop over this value/],
+    [(params) => {
+      /* a comment
+         of two lines */
+      sum(params.rows || []);
+    }, /line 4 of its function/],
     [() => read(Date.now()), /at the upload/],
     [() => { read.s(1); sum([]); }, /workflow\.test\.js:\d+: .*call the task itself/],
   ];
