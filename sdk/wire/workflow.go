@@ -35,7 +35,7 @@ type WorkflowDefinition struct {
 	OnDeadline []Call `json:"on_deadline,omitempty" as:"one-or-many" max:"100"`
 
 	// RunState selects which failed steps make the run fail. With "any_failed", all steps do, unless they have
-	// AllowFailure. With "leaves", only steps without downstream steps do, as in Airflow.
+	// allow_failure. With "leaves", only steps without downstream steps do, as in Airflow.
 	RunState string `json:"run_state,omitempty" enum:"any_failed,leaves" default:"any_failed"`
 	FailFast bool   `json:"fail_fast,omitempty"` // the first failure ends the run
 	// ShareFiles lets each step see the files that earlier steps of its run have written.

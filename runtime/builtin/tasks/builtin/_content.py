@@ -12,7 +12,10 @@ from typing import Any
 from windrow import Fatal
 
 # A task that returns bytes passes them on as a base64 string, which would corrupt these formats if it were written as text.
-_BINARY_SUFFIXES = {".docx", ".gif", ".gz", ".jpeg", ".jpg", ".parquet", ".pdf", ".png", ".webp", ".xlsx", ".zip"}
+_BINARY_SUFFIXES = set(
+    ".7z .avif .avro .bin .bmp .bz2 .db .doc .docx .feather .gif .gz .ico .jpeg .jpg .mp3 .mp4 .npy .ods .odt .orc .parquet .pdf .pickle"
+    " .pkl .png .ppt .pptx .sqlite .tar .tgz .tif .tiff .wasm .wav .webp .xls .xlsx .xz .zip .zst".split()
+)
 
 
 def content_of(name: str, value: Any) -> bytes:
