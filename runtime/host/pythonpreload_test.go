@@ -69,7 +69,7 @@ def look():
 		{"exception", "raise ValueError", "[false,137,1]"},
 		{"crash", "os.abort()", "[false,137,1]"},
 	} {
-		orm := "import os, random\ntouched = False\ndef configure_mappers():\n    global touched\n    touched = True\n    " + c.body
+		orm := "import os, random\ntouched = False\nclass Mapper: pass\ndef configure_mappers():\n    global touched\n    touched = True\n    " + c.body
 		m := pythonModule(t, "", map[string]string{"job.py": job, "late.py": "", "sqlalchemy/__init__.py": "", "sqlalchemy/orm.py": orm})
 		if o := run(t, h, call(m, "look", `{}`)); string(o.Result) != c.want {
 			t.Errorf("%s: got %s %+v, want %s", c.name, o.Result, o.Error, c.want)

@@ -16,7 +16,7 @@ import warnings
 
 from .._errors import DefinitionError
 from .._sandbox import _packages, _run
-from . import _django, _jinja, _libraries
+from . import _django, _jinja, _libraries, _project
 
 _NOTICE = "windrow: preloading"
 """If the log of a failed upload has this line, the host imports the module again, without preloading."""
@@ -47,7 +47,7 @@ def run() -> bool:
     state = _random.Random.getstate(random._inst)  # the module can have chosen a seed
     cache_size, re._MAXCACHE = re._MAXCACHE, max(re._MAXCACHE, _MAX_PATTERNS)  # type: ignore[attr-defined]
     try:
-        with warnings.catch_warnings():
+        with warnings.catch_warnings(), _project.refusing_imports():
             warnings.simplefilter("ignore")
             _django.preload()
             _jinja.preload()

@@ -6,11 +6,12 @@ import contextlib
 import datetime
 import decimal
 import gc
+import os
 import sys
-from typing import Any
+from collections.abc import Iterator
+from typing import Any, NoReturn
 
-from .._checks import _connects
-from . import _templates
+from . import _project, _templates
 
 _MAX_LANGUAGES = 5  # with more, only the default one is loaded
 _MAX_URLS = 2000  # with more, they are indexed only for the default language
@@ -48,38 +49,102 @@ def _load_templates(engine: Any) -> None:
         is_cached = type(loader).__module__ == "django.template.loaders.cached"
         if not is_cached or any(type(inner).__module__ not in _FILE_LOADERS for inner in loader.loaders):
             continue
+        with _refusing_custom_tags(engine):
+            loader.get_template_cache = _TemplateCache(loader)
+
+
+class _TemplateCache(dict[str, Any]):
+    """The cache of a loader, which also has templates from the upload. A task gets those unless it has written other files."""
+
+    def __init__(self, loader: Any) -> None:
+        super().__init__(loader.get_template_cache)
+        self.loader = loader
+        self.parsed: dict[str, tuple[Any, object]] = {}  # each template with the state of its files
         for name in _templates.select(map(str, loader.get_dirs())):
-            with contextlib.suppress(Exception), _connects.unreported() as tried:
-                try:
-                    loader.get_template(name)
-                finally:
-                    if tried:  # a tag can have caught the error, and continued with other values
-                        loader.get_template_cache.pop(loader.cache_key(name), None)
+            if name not in self:
+                with contextlib.suppress(Exception):  # the task that loads it gets the error
+                    self.parsed[name] = loader.get_template(name), self._files(name)
+
+    def get(self, name: str, default: Any = None) -> Any:
+        template, files = self.parsed.pop(name, (None, None))
+        if template and files == self._files(name):
+            self[name] = template
+        return super().get(name, default)
+
+    def clear(self) -> None:
+        super().clear()
+        self.parsed.clear()
+
+    def _files(self, name: str) -> object:
+        """Returns the path and version of the first file with a name in the loader's folders, or None."""
+        for folder in self.loader.get_dirs():
+            path = os.path.abspath(os.path.join(folder, name))
+            if os.path.exists(path):
+                status = os.stat(path)
+                return path, status.st_size, status.st_mtime_ns, status.st_ino
+        return None
+
+
+@contextlib.contextmanager
+def _refusing_custom_tags(engine: Any) -> Iterator[None]:
+    """Lets templates fail to parse if a tag runs other code than Django's for that. Simple tags and inclusion tags do not."""
+
+    def refuse(*_: Any) -> NoReturn:
+        raise _project.Refused("a custom tag")
+
+    originals = {library: library.tags for library in (*engine.template_builtins, *engine.template_libraries.values())}
+    for library, tags in originals.items():
+        library.tags = {name: tag if _project.is_from(tag, ("django",)) else refuse for name, tag in tags.items()}
+    try:
+        yield
+    finally:
+        for library, tags in originals.items():
+            library.tags = tags
 
 
 def _load_languages() -> None:
     """Loads the catalog and the formats of each language, and indexes the URLs, whose paths can be translated."""
     from django.conf import settings
-    from django.template import Context, Engine
     from django.urls import get_resolver
-    from django.utils import timezone, translation
 
     languages = dict(settings.LANGUAGES) if settings.USE_I18N and settings.is_overridden("LANGUAGES") else {}
     others = list(languages) if len(languages) <= _MAX_LANGUAGES else []
-    has_urls = (
-        getattr(settings, "ROOT_URLCONF", None) in sys.modules
-    )  # importing it could register receivers of signals
-    engine = Engine(libraries={"i18n": "django.templatetags.i18n"})
-    for language in dict.fromkeys([settings.LANGUAGE_CODE, *others]):
-        with contextlib.suppress(Exception), translation.override(language):
-            now = timezone.now() - datetime.timedelta(days=1)
-            values = {
-                "texts": ["<p>A b. https://example.com/a a@example.com</p>"],
-                "now": now,
-                "number": decimal.Decimal(1000),
-            }
-            engine.from_string(_SAMPLE).render(Context(values))
+    has_urls = getattr(settings, "ROOT_URLCONF", None) in sys.modules
+    for language in [None, *others]:
+        with contextlib.suppress(Exception), _activated(language):
+            _render_sample()
+        with contextlib.suppress(Exception), _activated(language):
             has_urls = has_urls and len(get_resolver().reverse_dict) <= _MAX_URLS
+
+
+@contextlib.contextmanager
+def _activated(language: str | None) -> Iterator[None]:
+    """Activates a language, or keeps the current one for None. Django's ``override`` would leave the default language active,
+    after which get_language returns "pt-br" instead of the setting's "pt-BR".
+    """
+    from django.utils.translation import trans_real
+
+    before = getattr(trans_real._active, "value", None)
+    trans_real.activate(language)
+    try:
+        yield
+    finally:
+        if before is None:
+            trans_real.deactivate()
+        else:
+            trans_real._active.value = before
+
+
+def _render_sample() -> None:
+    from django.template import Context, Engine
+    from django.utils import timezone
+
+    values = {
+        "texts": ["<p>A b. https://example.com/a a@example.com</p>"],
+        "now": timezone.now() - datetime.timedelta(days=1),
+        "number": decimal.Decimal(1000),
+    }
+    Engine(libraries={"i18n": "django.templatetags.i18n"}).from_string(_SAMPLE).render(Context(values))
 
 
 def _build_mail() -> None:

@@ -11,9 +11,10 @@ import types
 from collections.abc import Callable
 from typing import Any
 
-from . import _templates
+from . import _project, _templates
 
 _MAX_ENVIRONMENTS = 4
+_TRUSTED = ("jinja2", "flask")  # what their code compiles depends only on a template and the settings
 _NOT_SETTINGS = ("globals", "loader", "cache", "bytecode_cache")  # the code of a template does not depend on these
 
 
@@ -50,9 +51,20 @@ def preload() -> None:
         return
     environments = [thing for thing in gc.get_objects() if issubclass(type(thing), jinja2.Environment)]
     jinja2.Environment().from_string("{% for a in b %}{{ a|title }}{% endfor %}").render(b=["c"])
-    with_files = [each for each in environments if each.bytecode_cache is None and _folders(jinja2, each.loader)]
+    with_files = [each for each in environments if _is_ordinary(each) and _folders(jinja2, each.loader)]
     for environment in with_files[:_MAX_ENVIRONMENTS]:
-        _compile(environment, _templates.select(_folders(jinja2, environment.loader)))
+        _compile(jinja2, environment, _templates.select(_folders(jinja2, environment.loader)))
+
+
+def _is_ordinary(environment: Any) -> bool:
+    """Reports whether an environment has no cache of its own, and no hooks that run while it compiles a template."""
+    classes = [type(environment), environment.code_generator_class, *map(type, environment.extensions.values())]
+    hooks = filter(callable, (environment.autoescape, environment.finalize))
+    return (
+        environment.bytecode_cache is None
+        and all(each.__module__.partition(".")[0] in _TRUSTED for each in classes)
+        and all(_project.is_from(hook, _TRUSTED) for hook in hooks)
+    )
 
 
 def _folders(jinja2: Any, loader: Any) -> list[str]:
@@ -67,13 +79,14 @@ def _folders(jinja2: Any, loader: Any) -> list[str]:
     return []
 
 
-def _compile(environment: Any, names: list[str]) -> None:
+def _compile(jinja2: Any, environment: Any, names: list[str]) -> None:
     compiled = _Compiled(environment)
     filters, tests = environment.filters, environment.tests
-    environment.filters, environment.tests = _without_folding(filters), _without_folding(tests)
+    environment.filters = _guarded(filters, jinja2.defaults.DEFAULT_FILTERS)
+    environment.tests = _guarded(tests, jinja2.defaults.DEFAULT_TESTS)
     try:
         for name in names:
-            with contextlib.suppress(Exception):  # the task that loads it gets the error
+            with contextlib.suppress(Exception, _Folded):  # the task that loads it compiles it
                 source, filename, _ = environment.loader.get_source(environment, name)
                 compiled.codes[name, filename, source] = environment.compile(source, name, filename)
     finally:
@@ -81,19 +94,20 @@ def _compile(environment: Any, names: list[str]) -> None:
     environment.bytecode_cache = compiled
 
 
-def _without_folding(functions: dict[str, Callable[..., Any]]) -> dict[str, Callable[..., Any]]:
-    """Replaces the project's filters or tests. Jinja's compiler calls those with constant arguments, but they can read the clock.
-    If one raises an exception, it leaves the call to the template.
-    """
+class _Folded(BaseException):
+    """Ends the compilation of a template. Jinja would catch an Exception."""
+
+
+def _guarded(functions: dict[str, Callable[..., Any]], defaults: dict[str, Any]) -> dict[str, Callable[..., Any]]:
+    """Replaces custom filters or tests. Jinja's compiler calls those with constant arguments, but they can read the clock."""
 
     def replace(function: Callable[..., Any]) -> Callable[..., Any]:
         @functools.wraps(function)
         def refuse(*args: Any, **kwargs: Any) -> Any:
-            raise RuntimeError("not a constant")
+            raise _Folded
 
         return refuse
 
     return {
-        name: function if str(getattr(function, "__module__", "")).startswith("jinja2.") else replace(function)
-        for name, function in functions.items()
+        name: function if function is defaults.get(name) else replace(function) for name, function in functions.items()
     }

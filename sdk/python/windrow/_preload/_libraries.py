@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import encodings.utf_8
+import gc
 import io
 import logging
 import sys
 from typing import Any
+
+from . import _project
 
 _ROUNDS = 20  # after which the interpreter has adapted the code
 
@@ -21,8 +24,8 @@ def preload() -> None:
         ("requests", _requests, _ROUNDS),
         ("markdown", _markdown, 1),
     ):
-        if name in sys.modules:
-            with contextlib.suppress(Exception):  # a module of the user can have this name
+        if name in sys.modules and not _project.owns(getattr(sys.modules[name], "__file__", None)):
+            with contextlib.suppress(Exception):  # another version can differ
                 for _ in range(rounds):
                     prepare(sys.modules[name])
 
@@ -31,8 +34,20 @@ def _sqlalchemy() -> None:
     """Configures the mappers. It raises an exception if a relationship names a model that only a task imports. The mappers
     remember that failure, so it must not be suppressed.
     """
-    if configure := getattr(sys.modules.get("sqlalchemy.orm"), "configure_mappers", None):
-        configure()
+    orm: Any = sys.modules.get("sqlalchemy.orm")
+    if not hasattr(orm, "configure_mappers"):
+        return
+    mappers = [thing for thing in gc.get_objects() if issubclass(type(thing), orm.Mapper)]
+    if not any(map(_needs_all_models, mappers)):
+        orm.configure_mappers()
+
+
+def _needs_all_models(mapper: Any) -> bool:
+    """Reports whether a mapper has hooks that assume that all models exist. AbstractConcreteBase, for example, would omit the
+    tables of those that a task imports.
+    """
+    has_method = hasattr(mapper.class_, "__declare_first__") or hasattr(mapper.class_, "__declare_last__")
+    return has_method or bool(mapper.dispatch.before_configured or mapper.dispatch.after_configured)
 
 
 def _markdown(markdown: Any) -> None:
@@ -74,13 +89,8 @@ def _requests(requests: Any) -> None:
     urllib3, connection = sys.modules["urllib3"], sys.modules["urllib3.connection"].HTTPConnection
     steps = (requests.Session.request, requests.Session.send, requests.adapters.HTTPAdapter.send)
     below = (urllib3.HTTPConnectionPool.urlopen, connection.__base__.putrequest, connection.__base__.getresponse)
-    for step in (*steps, *below):  # Sentry and others wrap them, and would record these requests
-        if type(step) is not type(preload) or step.__globals__["__name__"].partition(".")[0] not in (
-            "requests",
-            "urllib3",
-            "http",
-        ):
-            return
+    if not all(_project.is_from(step, ("requests", "urllib3", "http")) for step in (*steps, *below)):
+        return  # Sentry and others wrap them, and would record these requests
     connect, connection._new_conn = connection._new_conn, lambda _: _Socket()
     quiet = logging.root.manager.disable
     logging.disable()

@@ -18,7 +18,7 @@ HERE = Path(__file__).parent
 urlpatterns = [path("orders/<int:number>/", print, name="order")]
 settings.configure(
     ROOT_URLCONF=__name__,
-    LANGUAGE_CODE="en",
+    LANGUAGE_CODE="en-GB",
     LANGUAGES=[("en", "English"), ("de", "Deutsch")],
     TEMPLATES=[{"BACKEND": "django.template.backends.django.DjangoTemplates", "DIRS": [HERE / "pages"]}],
 )
@@ -51,6 +51,18 @@ def page(language: str) -> str:
 
 
 @task
+def language() -> str:
+    return translation.get_language()
+
+
+@task
+def replaced_page() -> str:
+    file = HERE / "pages/order.txt"
+    file.write_text("new".ljust(file.stat().st_size))
+    return render_to_string("order.txt").strip()
+
+
+@task
 def broken_page() -> str:
     try:
         return render_to_string("broken.txt")
@@ -61,7 +73,7 @@ def broken_page() -> str:
 @task
 def letter(sender: str, escape: bool) -> str:
     os.environ["SENDER"], letters.autoescape = sender, escape
-    return letters.get_template("letter.txt").render(name="<Ada>")
+    return letters.get_template("letter.txt").render(name="<Ada>", variable="SENDER")
 
 
 @task
@@ -75,4 +87,4 @@ def mappers_are_configured() -> bool:
 
 
 if __name__ == "__main__":
-    print(page("en"), page("de"), broken_page(), letter("Bob", False), orders(), sep="\n")
+    print(language(), page("en"), page("de"), broken_page(), letter("Bob", False), orders(), sep="\n")

@@ -1,0 +1,189 @@
+"""Preloading changes no result. Each test compares a task in a preloaded process with the same task in a plain one."""
+
+import importlib.util
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+_PROGRAM = """
+import os, sys
+import job
+if sys.argv[1] == "preloaded":
+    from windrow import _preload, _traceback
+    _traceback.root = os.getcwd()
+    assert _preload.run()
+print(job.task())
+"""
+
+_DJANGO = """
+import os, pathlib, sys
+import django
+from django.conf import settings
+from django.template.loader import render_to_string
+from django.utils import translation
+
+def set_up(libraries={}, **others):
+    options = {"libraries": libraries}
+    engine = {"BACKEND": "django.template.backends.django.DjangoTemplates", "DIRS": ["first", "pages"], "OPTIONS": options}
+    settings.configure(TEMPLATES=[engine], **others)
+    django.setup()
+"""
+
+_JINJA = """
+import itertools, os
+import jinja2, jinja2.ext
+
+def environment(**options):
+    return jinja2.Environment(loader=jinja2.FileSystemLoader("pages"), **options)
+"""
+
+
+def needs(package):
+    return unittest.skipUnless(importlib.util.find_spec(package), f"{package} is not installed")
+
+
+@unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start processes")
+class Comparison(unittest.TestCase):
+    prelude = ""
+
+    def result(self, mode, job, files):
+        """Returns what the function task of a module returns, as text."""
+        with tempfile.TemporaryDirectory() as folder:
+            for name, text in {"job.py": self.prelude + textwrap.dedent(job), **files}.items():
+                path = pathlib.Path(folder, name)
+                path.parent.mkdir(exist_ok=True)
+                path.write_text(textwrap.dedent(text))
+            paths = [str(pathlib.Path(__file__).parent.parent), os.environ.get("PYTHONPATH", "")]
+            done = subprocess.run(
+                [sys.executable, "-c", _PROGRAM, mode],
+                cwd=folder,
+                env={**os.environ, "PYTHONPATH": os.pathsep.join(paths)},
+                capture_output=True,
+                text=True,
+                timeout=120,
+            )
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout.splitlines()[-1]
+
+    def check(self, job, files=None):
+        self.assertEqual(self.result("preloaded", job, files or {}), self.result("plain", job, files or {}))
+
+
+class Project(Comparison):
+    def test_a_module_with_the_name_of_a_library_is_not_called(self):
+        own = "calls = []\ndef markdown(text, extensions): calls.append(text)"
+        self.check("import markdown\ndef task(): return markdown.calls", {"markdown.py": own})
+
+
+@needs("django")
+class Django(Comparison):
+    prelude = _DJANGO
+
+    def test_templates_are_parsed_ahead(self):
+        job = """
+            set_up()
+            def task():
+                django.template.base.Parser.parse = None
+                return render_to_string("mail.txt", {"a": 1})
+            """
+        files = {"pages/mail.txt": "{% extends 'base.txt' %}", "pages/base.txt": "{% load i18n %}{{ a }}"}
+        self.assertEqual(self.result("preloaded", job, files), "1")
+
+    def test_no_language_stays_active(self):
+        self.check("""
+            set_up(LANGUAGE_CODE="pt-BR", LANGUAGES=[("pt-br", "Português"), ("de", "Deutsch")])
+            def task(): return translation.get_language()
+            """)
+
+    def test_the_language_of_the_import_stays_active(self):
+        self.check("""
+            set_up(LANGUAGES=[("fr", "Français"), ("de", "Deutsch")])
+            translation.activate("fr")
+            def task(): return translation.gettext("Yes")
+            """)
+
+    def test_a_task_can_replace_a_template(self):
+        for folder in ("pages", "first"):
+            job = f"""
+                set_up()
+                def task():
+                    os.makedirs("{folder}", exist_ok=True)
+                    pathlib.Path("{folder}/mail.txt").write_text("downloaded")
+                    return render_to_string("mail.txt")
+                """
+            with self.subTest(folder):
+                self.check(job, {"pages/mail.txt": "placeholder"})
+
+    def test_a_custom_tag_is_parsed_by_the_task(self):
+        job = """
+            register = django.template.Library()
+            register.tag("sender", lambda parser, token: django.template.base.TextNode(os.environ.get("SENDER", "nobody")))
+            set_up({"tags": "job"})
+            def task():
+                os.environ["SENDER"] = "Ada"
+                return render_to_string("mail.txt")
+            """
+        self.check(job, {"pages/mail.txt": "{% load tags %}{% sender %}"})
+
+    def test_no_module_of_the_project_is_imported(self):
+        job = """
+            set_up({"tags": "receivers"})
+            def task(): return "receivers" in sys.modules
+            """
+        self.check(job, {"receivers.py": "import django.template\nregister = django.template.Library()"})
+
+
+@needs("jinja2")
+class Jinja(Comparison):
+    prelude = _JINJA
+
+    def test_templates_are_compiled_ahead(self):
+        job = """
+            pages = environment(extensions=["jinja2.ext.do"], autoescape=jinja2.select_autoescape())
+            pages.filters["twice"] = lambda text: text * 2
+            def task():
+                jinja2.Environment.compile = None
+                return pages.get_template("a.txt").render(a="a")
+            """
+        self.assertEqual(self.result("preloaded", job, {"pages/a.txt": "{{ a|twice }}{{ 'b'|e|upper }}"}), "aaB")
+
+    def test_code_of_the_project_runs_when_the_task_compiles(self):
+        setups = {
+            "filter": "pages = environment()\npages.filters['string'] = lambda _, n=itertools.count(): next(n)",
+            "finalize": "pages = environment(finalize=lambda value: os.environ.get('MODE', '') + value)",
+            "autoescape": "pages = environment(autoescape=lambda name: 'MODE' in os.environ)",
+            "extension": "class Mode(jinja2.ext.Extension):\n"
+            "    def preprocess(self, source, *_): return os.environ.get('MODE', '') + source\n"
+            "pages = environment(extensions=[Mode])",
+        }
+        task = "\ndef task():\n    os.environ['MODE'] = 'x'\n    return pages.get_template('a.txt').render()"
+        for name, setup in setups.items():
+            with self.subTest(name):
+                self.check(setup + task, {"pages/a.txt": "{% for _ in 'ab' %}{{ '<'|string }}{% endfor %}"})
+
+
+@needs("sqlalchemy")
+class SQLAlchemy(Comparison):
+    def test_a_task_can_add_a_concrete_class(self):
+        self.check("""
+            from sqlalchemy import Column, Integer, orm, select
+            from sqlalchemy.ext.declarative import AbstractConcreteBase
+
+            class Event(AbstractConcreteBase, orm.declarative_base()):
+                pass
+
+            def define(name):
+                options = {"polymorphic_identity": name, "concrete": True}
+                return type(name, (Event,), {"__tablename__": name, "id": Column(Integer, primary_key=True), "__mapper_args__": options})
+
+            Click = define("clicks")
+
+            def task():
+                View = define("views")
+                orm.configure_mappers()
+                return "views" in str(select(Event))
+            """)
