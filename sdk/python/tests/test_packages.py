@@ -55,6 +55,16 @@ class Packages(unittest.TestCase):
             compiler.assert_not_called()
             self.assertEqual(importlib.import_module("kit.edited").VALUE, 2)
 
+    def test_files_that_the_import_has_changed_are_compiled_again(self):
+        folder = self.install({"kit/__init__.py": "", "kit/early.py": "VALUE = 1", "kit/late.py": "VALUE = 1"})
+        _packages.compile_all(["kit.early", "kit.late"])
+        _packages.use()
+        for name in ("early", "late"):
+            Path(folder, f"kit/{name}.py").write_text("VALUE = 2")
+        early = importlib.import_module("kit.early")
+        _packages.end_import()
+        self.assertEqual([early.VALUE, importlib.import_module("kit.late").VALUE], [2, 2])
+
     def test_bytecode_is_limited_and_begins_near_the_imports(self):
         names = ["kit/__init__.py", "kit/near.py", "kit/deep/far.py", "kit/tests/a.py", "unused/__init__.py"]
         folder = self.install(dict.fromkeys(names, "VALUE = 1\n"))
@@ -76,10 +86,10 @@ class Packages(unittest.TestCase):
             sys.path.insert(0, folder)
             try:
                 _packages.use()
-                for name in found:  # the import does not read the files
-                    Path(folder, name).write_text("1 / 0")
-                import shapes  # type: ignore[import-not-found]
+                with mock.patch("builtins.compile", wraps=compile) as compiler:
+                    import shapes  # type: ignore[import-not-found]
 
+                compiler.assert_not_called()
                 self.assertEqual(shapes.Circle().area(), 3)
             finally:
                 _packages.end_import()
@@ -100,7 +110,10 @@ class Packages(unittest.TestCase):
             with mock.patch.object(sys, "path", [folder]), mock.patch.object(_site, "warnings", []):
                 _site.run(folder)
                 self.assertEqual((sys.path, os.environ["STARTED"]), ([folder, os.path.join(folder, "nested")], "abs"))
-                self.assertRegex("\n".join(_site.warnings), r"^\S+/b.pth has failed .* named 'nowhere'\n\S+/sitecustomize.py .* ZeroDivisionError")
+                self.assertRegex(
+                    "\n".join(_site.warnings),
+                    r"^\S+/b.pth has failed .* named 'nowhere'\n\S+/sitecustomize.py .* ZeroDivisionError",
+                )
 
 
 if __name__ == "__main__":

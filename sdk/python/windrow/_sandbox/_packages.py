@@ -63,7 +63,7 @@ _codes: dict[str, types.CodeType] = {}
 """The compiled modules by their files."""
 
 _digests: dict[str, bytes] = {}
-"""Those of the sources of the module's own files."""
+"""Those of their sources. The module's own files change between versions, and an import can patch a package's."""
 
 _bytecode: dict[str, tuple[bytes, bytes]] = {}
 """The files that have not been imported, each with the digest of its source and its marshalled code."""
@@ -101,7 +101,7 @@ def compile_all(names: Iterable[str]) -> None:
         waiting += _LATER.get(name, ()) if os.path.exists(path) or os.path.exists(file) else ()
         if not os.path.isfile(file) or not (code := _compile(file, file)):
             continue
-        _codes[file] = code
+        _codes[file], _digests[file] = code, _digest(file)
         waiting += _imports(code, name if is_package else parent)
         if "settings" in name:
             waiting += _named(code)
@@ -196,7 +196,7 @@ def _imports(code: types.CodeType, package: str) -> Iterator[str]:
 
 
 def _is_current(file: str) -> bool:
-    return file not in _digests or (os.path.isfile(file) and _digests[file] == _digest(file))
+    return os.path.isfile(file) and _digests[file] == _digest(file)
 
 
 def _get_code(self: Any, fullname: str) -> Any:
@@ -218,7 +218,7 @@ def use() -> None:
 def end_import() -> None:
     """Turns the compiled modules that were not imported into bytecode, which needs less memory, and drops the others."""
     for file in _codes.keys() - _imported():
-        if os.path.isfile(file) and _is_current(file):
-            _bytecode[file] = _digest(file), marshal.dumps(_codes[file])
+        if _is_current(file):
+            _bytecode[file] = _digests[file], marshal.dumps(_codes[file])
     _codes.clear()
     _digests.clear()
