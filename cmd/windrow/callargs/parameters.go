@@ -21,6 +21,8 @@ type Callable struct {
 	name, about string
 	params      json.RawMessage // JSON Schema
 	Example     string          // a command that runs it
+	Module      string          // that declares a task; empty for a workflow
+	Task        string          // name of the task within its module
 }
 
 // HelpWithParameters lets "--help" after the name of a task or workflow show its
@@ -96,7 +98,8 @@ func taskOf(m *wire.Module, name string) *Callable {
 	for i := range m.Tasks {
 		t := &m.Tasks[i]
 		if call := t.CallName(m.Name); call == name || call == name+".main" {
-			return &Callable{call, t.Description, t.Params, "windrow task run " + call + ExampleFlag("input", t.Params)}
+			example := "windrow task run " + call + ExampleFlag("input", t.Params)
+			return &Callable{name: call, about: t.Description, params: t.Params, Example: example, Module: m.Name, Task: t.Name}
 		}
 	}
 	return nil
@@ -114,7 +117,8 @@ func FindWorkflow(ctx context.Context, c *windrow.Client, name string) (*Callabl
 	if err := json.Unmarshal(w.Definition, &definition); err != nil {
 		return nil, fmt.Errorf("decode the definition: %w", err)
 	}
-	return &Callable{w.Name, w.Description, definition.Params, "windrow workflow run " + w.Name + ExampleFlag("params", definition.Params) + " --wait"}, nil
+	example := "windrow workflow run " + w.Name + ExampleFlag("params", definition.Params) + " --wait"
+	return &Callable{name: w.Name, about: w.Description, params: definition.Params, Example: example}, nil
 }
 
 // parameterTable lists the parameters that a JSON Schema declares, positional ones
