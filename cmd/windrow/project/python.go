@@ -42,6 +42,9 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 	if err := addLocalModules(ctx, files, filepath.Dir(file), text); err != nil {
 		return nil, err
 	}
+	if err := addWarmUp(ctx, files, filepath.Dir(file)); err != nil {
+		return nil, err
+	}
 	if firstAirflowFile(files) != "" {
 		addNamedFiles(files, filepath.Dir(file), text)
 		return dagFileContents(ctx, filepath.Dir(file), filepath.Base(file), files, req, o)
@@ -288,6 +291,16 @@ func addLocalModules(ctx context.Context, files map[string]string, dir string, t
 		}
 	}
 	return nil
+}
+
+// addWarmUp adds the module with the warm-up function of the project in dir, which no file needs to import.
+func addWarmUp(ctx context.Context, files map[string]string, dir string) error {
+	p, err := readPyproject(dir)
+	if err != nil || !functionPath.MatchString(p.Tool.Windrow.WarmUp) { // addSettings reports a wrong name
+		return err
+	}
+	module, _, _ := strings.Cut(p.Tool.Windrow.WarmUp, ":")
+	return addLocalModules(ctx, files, dir, []byte("import "+module))
 }
 
 // importedModules returns the top-level names of the modules that a Python file imports.

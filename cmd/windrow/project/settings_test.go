@@ -47,3 +47,16 @@ func TestAddSettings_readsTheWarmUp(t *testing.T) {
 		t.Errorf("a name without a colon gives %v", err)
 	}
 }
+
+func TestBuild_addsTheWarmUpToASingleFile(t *testing.T) {
+	dir := write(t, map[string]string{
+		pyprojectFile: "[tool.windrow]\nwarm-up = 'warm:up'", "job.py": "", "warm.py": "import samples", "samples.py": "", "other.py": "",
+	})
+	a, err := Build(t.Context(), filepath.Join(dir, "job.py"), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := names(a), "job.py samples.py warm.py"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
