@@ -21,7 +21,7 @@ type garbage struct {
 
 	whenIdle func() // frees other memory while no guest runs; can be nil
 
-	mu    sync.Mutex  // held while guests run
+	mu    sync.Mutex  // held while guests run, and while their memory is replaced
 	timer *time.Timer // for the collection of an idle process; nil before the first one
 	armed bool        // the timer is set
 	rests time.Time   // since when no guest has run

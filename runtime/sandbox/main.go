@@ -179,10 +179,10 @@ func runBatch(run *runner, out *parentWriter, batch []frame.Attempt, in *parentR
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	run.garbage.begin()
-	run.batch()
-	defer run.endBatch()
 	now := time.Now()
 	defer func() { run.garbage.end(now) }()
+	run.batch()
+	defer run.endBatch()
 	for i := range batch {
 		var res frame.Result
 		run.collect(now)

@@ -39,6 +39,8 @@ func receiveFile() (int, error) {
 // useImage makes following attempts start from an image, whose file arrives from
 // the parent.
 func (r *runner) useImage(body []byte) error {
+	r.garbage.mu.Lock() // an idle process trims the memory that this replaces
+	defer r.garbage.mu.Unlock()
 	m, err := frame.DecodeImage(body)
 	if err != nil {
 		return err
