@@ -55,6 +55,9 @@ const noBytecode = "PYTHONDONTWRITEBYTECODE=1"
 // digestWarmUp is the warm-up function of the application in digestFolder.
 const digestWarmUp = "tickets.warm:up"
 
+// cleanUp is the time within which idle sandboxes have freed their memory. Hundreds of them would otherwise slow down Celery's turn.
+const cleanUp = 12 * time.Second
+
 // measure is a row of the table.
 type measure struct {
 	name, about string
@@ -157,6 +160,9 @@ func TestComparison(t *testing.T) {
 		for round := range *rounds {
 			one := m.take(ours, m.name)
 			memory := testnode.UsageOf(ours.pids...).Memory
+			if m.pool == threads {
+				<-time.After(cleanUp)
+			}
 			other := m.take(theirs, m.name)
 			t.Logf("round %d: %s: %.4g and %.4g %s", round+1, m.name, one, other, m.unit)
 			results.add(m.about, m.unit, one, other)
