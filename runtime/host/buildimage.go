@@ -32,6 +32,7 @@ type imageBuild struct {
 	key           *imageKey    // nil unless env has secrets
 	cold          bool         // the runtime must not preload anything after the import
 	preloadFailed bool         // the build has failed after the import itself had succeeded
+	crashed       bool         // the sandbox has died, and left no log that tells in which step
 }
 
 // preloadNotice is the line that Python's runtime logs when an import has succeeded, and it starts to prepare the libraries
@@ -183,7 +184,8 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 // has changed a library's state. The module is then imported once more, without it.
 func (c *compiler) buildWarmImage(b *imageBuild, m *Module) error {
 	err := c.buildImage(b)
-	if err == nil || !b.preloadFailed {
+	canHelp := b.preloadFailed || b.crashed && m.Language == "python"
+	if err == nil || !canHelp {
 		return err
 	}
 	c.h.log.Info("failed to preload the libraries of a module, importing it without", "module", m.Name, "namespace", m.Namespace)
@@ -271,6 +273,9 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 		return errImportTime
 	case ctx.Err() != nil:
 		return ErrClosed
+	}
+	b.crashed = !errors.Is(err, errStaleCode)
+	switch {
 	case hitGuardPage(state):
 		return refusal(queue.ErrTrap + ": " + outOfBounds)
 	case outOfMemory(said):

@@ -67,7 +67,8 @@ def look():
 	for _, c := range []struct{ name, body, want string }{
 		{"success", "random.random()", "[true,137,0]"},
 		{"exception", "raise ValueError", "[false,137,1]"},
-		{"crash", "os.abort()", "[false,137,1]"},
+		{"abort", "os.abort()", "[false,137,1]"},
+		{"invalid address", "import ctypes; ctypes.memset(1 << 30, 0, 1)", "[false,137,1]"},
 	} {
 		orm := "import os, random\ntouched = False\nclass Mapper: pass\ndef configure_mappers():\n    global touched\n    touched = True\n    " + c.body
 		m := pythonModule(t, "", map[string]string{"job.py": job, "late.py": "", "sqlalchemy/__init__.py": "", "sqlalchemy/orm.py": orm})
