@@ -95,7 +95,7 @@ func whyNoProfile(t *wire.Task) string {
 	case t.State == wire.StateSuccess:
 		return "the task has left no profile"
 	case t.Error != nil && t.Error.Type == queue.ErrTimeout:
-		return "the timeout has ended the task. To see where it spends its time, stop it earlier with --soft-timeout"
+		return "the timeout has ended the task. To see where it spends its time, stop it earlier with --option soft_timeout=DURATION"
 	}
 	return "only tasks that succeed keep their files"
 }
