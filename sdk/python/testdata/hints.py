@@ -41,7 +41,7 @@ def caller() -> None:
 @workflow
 def nightly(limit: int = 5) -> None:
     _ = load(workflow.run.logical_date.strftime("%Y-%m-%d"))
-    answer = workflow.approve("Add?")
+    answer = workflow.approve("Add?", form=dict)
     workflow.value(add(add(limit, 1), answer.amount)).when(answer.approved) >> workflow.wait("1m")
     note(workflow.map(add.s(workflow.item, 1), [1, 2]))
     workflow.choose(workflow.state(add(1, 2)), add(1, 2))

@@ -62,6 +62,12 @@ def balances(rate=None) -> dict[int, Decimal]: ...
 def balance() -> Decimal: ...
 
 
+@dataclasses.dataclass
+class Answer:
+    approved: bool
+    note: str
+
+
 def caught():
     try:
         plus(1)
@@ -118,6 +124,13 @@ class Workflows(unittest.TestCase):
             (lambda: told("%5s" % plus(1)), "a width"),
             (lambda: told("{:>5}".format(f"{plus(1)}")), "a format"),
             (lambda: told(hasattr(told(), "total")), "hasattr"),
+            (lambda: told(", ".join(told.map(["a"]))), "apply join .* a task that builds the string"),
+            (lambda: told(eval("x is None", {"x": told()})), r"cannot call eval\(\)"),
+            (lambda: exec("told()"), r"cannot call exec\(\)"),
+            (lambda: plus(plus.map([1])), r"a has the type int, but would receive a list: .* plus\.map"),
+            (lambda: plus(1, b=balances()), "b has the type int, but would receive a dict: select"),
+            (lambda: told().when(workflow.approve("?").aproved), "no field aproved: use .approved"),
+            (lambda: told(workflow.approve("?")["note"]), "no field note: .* form="),
             (caught, "one_failed"),
             (swallowed, "cannot apply int"),
             (frozen, r"today\(\) would keep"),
@@ -133,12 +146,29 @@ class Workflows(unittest.TestCase):
     def test_rejection_skips_steps_that_ignore_it(self):
         for function, state in (
             (lambda: workflow.approve("?") >> told(), "skipped"),
-            (lambda: told(workflow.approve("?").note), "skipped"),
+            (lambda: told(workflow.approve("?", form=Answer).note), "skipped"),
             (lambda: told(workflow.approve("?")), "success"),
         ):
             for approved in (True, False):
                 outcome = testing.Node(steps={"approve": {"approved": approved, "note": ""}}).run(flow(function))
                 self.assertEqual(outcome.steps["told"].state, "success" if approved else state)
+
+    @needs_node
+    def test_fstring_with_a_value_that_has_no_hint(self):
+        for function, message in (
+            (lambda: told(f"{told(['a'])}"), "a list or a dict: format it in a task"),
+            (lambda: told(f"{told({'a': 1})}"), "a list or a dict: format it in a task"),
+            (lambda: told(f"{told([1]):.2f}"), "not an int or a float"),
+        ):
+            self.assertIn(message, testing.run(flow(function)).error["message"])
+        self.assertEqual(
+            testing.run(flow(lambda: told(f"{told(-1.5)} {told(0)} {told('[a]')} {told(-2):.1f}"))).result,
+            "-1.5 0 [a] -2.0",
+        )
+
+    def test_mock_needs_the_full_name_of_an_external_task(self):
+        with self.assertRaisesRegex(LookupError, '"windrow.mail"'):
+            testing.Node(tasks={"no_such_task": print}).run(plus, 1)
 
     @needs_node
     def test_right_uses(self):

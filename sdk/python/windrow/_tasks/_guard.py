@@ -198,6 +198,8 @@ def guarded(function: Any) -> Any:
         )
     if function is bool:
         return lambda value=False: bool(tested(value))
+    if (function is eval or function is exec) and _values.builder:
+        raise _values.refusal(f"call {function.__name__}()", "write the code in the function itself")
     if function is time.sleep:
         raise DefinitionError('sleep() would run once, at the upload: use first >> workflow.wait("1m") >> second')
     if isinstance(function, (types.MethodType, types.BuiltinFunctionType)) and function.__self__ is getattr(
@@ -240,6 +242,8 @@ def guarded(function: Any) -> Any:
             _Formatter().vformat(form, args, kwargs)
         if name in _COMPARE_ITEMS:
             compared(getattr(function, "__self__", None), name)
+        if name == "join" and args and isinstance(args[0], Value):  # str.join would hide the refusal of its loop
+            raise _values.refusal("apply join to this value", "pass it to a task that builds the string")
         if name == "replace" and args:
             known(args[0], name)
         if name not in _PASS_VALUES_ON or function is format:

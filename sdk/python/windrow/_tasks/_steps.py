@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import decimal
 import inspect
 import json
 import re
@@ -24,6 +25,8 @@ from ._values import Value, condition, is_constant, template
 _STEP = re.compile("(tasks)?\ufdd2(\\d+)\ufdd3")
 # A step in an expression that the user has written, within JSON.
 _WRITTEN_STEP = re.compile(r'\btasks(?:\.(\w+)|\[\\"([\w-]+)\\"\])\.(?:result|state|error|files|stdout|exit_code)\b')
+# The types of parameters that never accept a list or a dict.
+_SINGLE = (int, float, bool, str, decimal.Decimal, datetime.date, datetime.datetime)
 
 
 def names(steps: Any) -> list[str]:
@@ -88,7 +91,22 @@ class Step(Value):
             raise DefinitionError(
                 f'a step has no {name}: use other.after(step), and for failures add .set(trigger_rule="one_failed")'
             )
+        if not name.startswith("_"):
+            self._check_field(name)
         return super().__getattr__(name)
+
+    def __getitem__(self, key: Any) -> Value:
+        if isinstance(key, str):
+            self._check_field(key)
+        return super().__getitem__(key)
+
+    def _check_field(self, name: str) -> None:
+        """Refuses a field that an approval does not ask for."""
+        has_no_form = "approve" in self._node and "form" not in self._node["approve"]
+        if has_no_form and name != "approved":
+            raise DefinitionError(
+                f"an approval without a form has no field {name}: use .approved, or ask for more fields with form=…"
+            )
 
     def named(self, name: str) -> Step:
         """Replaces the name of the step, which is that of its task."""
@@ -368,6 +386,7 @@ def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
         hints, redacted = _records.hints(task.function), task.signature.secrets(task.defaults.get("redact", ()))
         for i, slot in enumerate(task.signature.slots):
             if isinstance(passed := given.get(slot.name), Value):
+                _check_single(task, slot.name, _kinds.of(passed._hint), _kinds.of(hints.get(slot.name)))
                 if _kinds.of(hints.get(slot.name)) is datetime.date and _kinds.of(passed._hint) in (
                     datetime.datetime,
                     _kinds.Timestamp,
@@ -382,6 +401,13 @@ def _check(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:
                     _types.part(slot.type.load, _values.constant(value), slot.name)
     except (TypeError, Invalid) as e:
         raise DefinitionError(f"task {task.name}: {e}") from None
+
+
+def _check_single(task: _Task, name: str, given: Any, wanted: Any) -> None:
+    """Raises TypeError if a list or a dict is passed to a parameter that takes a single value."""
+    if given in (list, set, tuple, dict) and wanted in _SINGLE:
+        fix = "select one of its fields" if given is dict else f"to run the task for each item, use {task.name}.map(…)"
+        raise TypeError(f"{name} has the type {wanted.__name__}, but would receive a {given.__name__}: {fix}")
 
 
 def check_hints(task: _Task, args: tuple[Any, ...], kwargs: dict[str, Any]) -> None:

@@ -136,6 +136,11 @@ def failure(message: str) -> str:
     return f"dyn({{}})[{_quoted(message)}]"
 
 
+def _if_number(x: str, code: str, message: str) -> str:
+    """Returns code that evaluates ``code`` if x is a number, and otherwise fails with a message."""
+    return f'json.encode({x}).matches("^[-0-9]") ? {code} : {failure(message)}'
+
+
 def _short(*decimals: str) -> str:
     """Returns a condition under which floats keep all digits of some Decimals."""
     return " && ".join(f"string({code}).size() <= 15" for code in decimals)
@@ -161,8 +166,9 @@ def _fixed(value: Value, places: int) -> str:
         return f'"%.{places}f".format([{number}])'
 
     if _kind(value) is not decimal.Decimal:
-        otherwise = failure("this is a text or a Decimal: add a type hint, or format it in a task")
-        return f"json.encode({x}).startsWith('\"') ? {otherwise} : {text(f'{x} * 1.0')}"
+        return _if_number(
+            x, text(f"{x} * 1.0"), "this is not an int or a float: add a type hint, or format it in a task"
+        )
     below, above = (text(f"double({x}) * {factor}") for factor in (1 - 1e-15, 1 + 1e-15))
     whole = text(f'double(string({x}) + "e{places}")', 0)  # a float has 267.5 exactly, but not 2.675
     tie = text(f'double({whole} + "e-{places}")')
@@ -278,7 +284,8 @@ def _text(value: Value) -> str:
     if kind is not Any:
         return ""
     words = f'{x} == null ? "None" : {x} == true ? "True" : {x} == false ? "False"'
-    return f"({words} : json.encode({x}).startsWith('\"') ? {x} : json.encode({x} * 1))"
+    number = _if_number(x, f"json.encode({x} * 1)", "an f-string cannot contain a list or a dict: format it in a task")
+    return f"({words} : json.encode({x}).startsWith('\"') ? {x} : {number})"
 
 
 if TYPE_CHECKING:  # a value can be the argument for a parameter of any type
@@ -410,7 +417,9 @@ class Value(_AnyType):  # type: ignore[misc]
         raise refusal("apply len to this value", "use .size()")
 
     def __contains__(self, item: Any) -> bool:
-        raise refusal("search this value with in", "write the condition with workflow.expr")
+        raise refusal(
+            "search this value with in", "use .contains(…) for a string, or write the condition with workflow.expr"
+        )
 
 
 class _Attribute(Value):

@@ -186,8 +186,11 @@ class Node(Explained):
         A workflow runs on a temporary node, which also retries its steps.
         """
         for name in self.tasks:
-            if "." not in name:
-                _find(name)
+            if "." not in name and name not in tasks:
+                raise LookupError(
+                    f"there is no task {name}: import its module first."
+                    ' For an external or built-in task, use its full name, such as "windrow.mail"'
+                )
         function = (task if isinstance(task, Workflow) else _find(task)).function
         own = inspect.signature(function).parameters if function else kwargs
         for name in kwargs.keys() & inspect.getfullargspec(Node.__init__).kwonlyargs - own.keys():
