@@ -2,6 +2,8 @@ import { Graph, layout } from '@dagrejs/dagre';
 import { arrow } from './edges.js';
 import { around } from './plan.js';
 
+const MARGIN = 16;
+
 /**
  * arrange places boxes in layers from left to right, with frames around groups.
  * It returns {width, height, boxes, edges, frames}. The library takes seconds for
@@ -9,7 +11,7 @@ import { around } from './plan.js';
  */
 export function arrange(all, links) {
   const g = new Graph({ compound: true });
-  g.setGraph({ rankdir: 'LR', nodesep: 18, ranksep: 52, marginx: 16, marginy: 16 });
+  g.setGraph({ rankdir: 'LR', nodesep: 18, ranksep: 52, marginx: MARGIN, marginy: MARGIN });
   g.setDefaultEdgeLabel(() => ({}));
   for (const b of all.values()) {
     g.setNode(b.id, { width: b.width, height: b.height });
@@ -22,6 +24,7 @@ export function arrange(all, links) {
   }
   for (const [from, to] of links) g.setEdge(from, to);
   layout(g);
+  makeRoomForEdges(g);
   const at = (id) => {
     const { x, y, width, height } = g.node(id);
     return { x: x - width / 2, y: y - height / 2, width, height };
@@ -38,6 +41,15 @@ export function arrange(all, links) {
       .sort()
       .map((id) => ({ id, group: id.slice(1), ...at(id) })), // outer groups first
   };
+}
+
+// The library measures only the boxes, but an edge can pass above or below all of them.
+function makeRoomForEdges(g) {
+  const points = g.edges().flatMap((e) => g.edge(e).points);
+  const top = points.reduce((y, p) => Math.min(y, p.y - MARGIN), 0);
+  const bottom = points.reduce((y, p) => Math.max(y, p.y + MARGIN), g.graph().height);
+  for (const placed of [...points, ...g.nodes().map((id) => g.node(id))]) placed.y -= top;
+  g.graph().height = bottom - top;
 }
 
 // Returns the line between two boxes, from the right side of the first one to the
