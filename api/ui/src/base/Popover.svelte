@@ -40,7 +40,8 @@
 {/if}
 
 <style>
-  :global(.popover) {
+  :global(.menu.popover) {
+    max-width: min(420px, 100vw - 16px);
     max-height: min(560px, 80dvh);
     overflow: auto;
   }
