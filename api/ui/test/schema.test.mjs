@@ -58,6 +58,7 @@ test('a form sends what was typed', () => {
   assert.equal(sent({ type: 'integer' }, '007'), '7');
   assert.equal(sent({ type: 'integer' }, '0'), '0');
   assert.throws(() => sent({ type: 'number' }, '1,5'), /must be a number/);
+  assert.throws(() => sent({ type: 'array' }, 'tea'), /not valid JSON.*\["tea", "cake"\]/);
 });
 
 test('a form never rounds a number', () => {

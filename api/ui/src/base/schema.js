@@ -153,6 +153,7 @@ function readJSON(field, text) {
     return exactly(text);
   } catch (fault) {
     if (fault instanceof RangeError) throw fault;
-    throw new Error(`${field.label} is not valid JSON: ${fault.message}`, { cause: fault });
+    const example = 'Put text in double quotes, as in "tea", ["tea", "cake"] or {"tea": 4}.';
+    throw new Error(`${field.label} is not valid JSON: ${fault.message}. ${example}`, { cause: fault });
   }
 }

@@ -26,7 +26,9 @@ export function retryFailed(run, done) {
   const clear = (dry_run) => client.post(`${path(run)}/clear`, { failed_only: true, dry_run });
   ask({
     title: 'Retry the failed steps?',
-    text: 'These steps run again in this run, with the current version of the code. All other steps keep their results.',
+    text:
+      "These steps run again with their tasks' current code. All other steps keep their results. " +
+      'The run keeps its steps and their arguments, so if you changed the workflow itself, use “Run again with changes”.',
     preview: async () => named((await clear(true)).nodes),
     command: `windrow run retry ${brief(run.id)}`,
     action: 'Retry',

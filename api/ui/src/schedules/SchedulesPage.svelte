@@ -87,7 +87,7 @@
       {:else if !schedules.fault}
         <Skeleton rows={8} />
       {/if}
-      <Section title="Last 7 days"><Week /></Section>
+      <Section title="All tasks in the last 7 days"><Week /></Section>
     </Page>
   </div>
   {#if chosen}
