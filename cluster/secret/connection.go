@@ -45,7 +45,8 @@ func (s *Store) read(namespace, name string) (*command.Connection, error) {
 func readConnection(r *reader, key documentKey) (*command.Connection, error) {
 	d, ok := r.document(key)
 	if !ok {
-		return nil, fmt.Errorf("no connection %q in namespace %q: create it with PUT /v1/connections/%s", key.name, key.namespace, key.name)
+		return nil, fmt.Errorf("no connection %q in namespace %q: create it with windrow connection set %[1]s URL, or PUT /v1/connections/%[1]s",
+			key.name, key.namespace)
 	}
 	var body command.Connection
 	if err := json.Unmarshal(d.Body, &body); err != nil {

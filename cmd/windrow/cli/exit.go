@@ -240,7 +240,7 @@ func fieldHint(path string) string {
 	case "task":
 		return "`windrow module list` lists the tasks; for a workflow, use `windrow workflow run NAME`, or @workflow(schedule=…)"
 	case "args", "kwargs", "input", "params":
-		return `values are read as JSON, so write a string as '"123"' and a list as '["a", "b"]'`
+		return `if a value has the wrong type: values are read as JSON, so write a string as '"123"' and a list as '["a", "b"]'`
 	}
 	return ""
 }
