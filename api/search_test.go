@@ -168,6 +168,31 @@ func TestApproval_canAlwaysBeRejected(t *testing.T) {
 	}
 }
 
+func TestApproval_needsAClearDecision(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	unclear := []string{``, `{}`, `"no"`, `0`, `{"approve":false}`, `{"Approved":false}`, `{"approved":"false"}`, `{"approved":null}`, `{"reject":true}`,
+		`{"answer":{"approved":false}}`}
+	for _, c := range []struct{ approval, answer, want string }{
+		{`{}`, `false`, `{"approved":false}`},
+		{`{}`, `true`, `{"approved":true}`},
+		{`{"subject":"Pay?"}`, `{"approved":false,"why":"late"}`, `{"approved":false,"why":"late"}`},
+		{`{"form":{"properties":{"approved":{}}}}`, `{"approved":true}`, `{"approved":true}`},
+	} {
+		b.do("PUT", "/v1/workflows/pay", `{"tasks":{"ask":{"approve":`+c.approval+`}}}`)
+		run := b.begin("pay", "")
+		b.awaitRequest(run.Plus(1))
+		path := "/v1/runs/" + run.String() + "/tasks/ask/answer"
+		for _, answer := range unclear {
+			b.do("POST", path, answer).problem(400, wire.CodeInvalidField)
+		}
+		b.do("POST", path, c.answer).ok(200, nil)
+		if got := string(b.stored(run.Plus(1)).Result); got != c.want {
+			t.Errorf("%+v: the result is %s", c, got)
+		}
+	}
+}
+
 func TestApproval_hasTheDefaultsOfItsFormAfterATimeout(t *testing.T) {
 	t.Parallel()
 	b := start(t)

@@ -233,7 +233,7 @@ func TestAnswer_tellsTokensFromPeople(t *testing.T) {
 	send := func(sender string) *answer {
 		id := b.begin("a", "")
 		b.awaitRequest(id.Plus(1))
-		return b.do("POST", "/v1/runs/"+id.String()+"/tasks/ok/answer", `{}`, "Authorization: "+sender)
+		return b.do("POST", "/v1/runs/"+id.String()+"/tasks/ok/answer", `{"approved":true}`, "Authorization: "+sender)
 	}
 	send("token ann").problem(403, wire.CodeNotAssigned)
 	send("ann").ok(200, nil)

@@ -71,8 +71,14 @@ func (h *Handlers) answerNode(req *endpoint.Request) error {
 			return err
 		}
 	}
-	if err := q.check(a); err != nil {
+	if err := q.checkAssignee(a.By); err != nil {
 		return err
+	}
+	if len(note) > 0 && !a.Skip && signalOf(&v.Nodes[n]) == "" {
+		a.Result, err = definition.CheckAnswer("answer", q.form, a.Result)
+		if err != nil {
+			return err
+		}
 	}
 	return h.giveAnswer(req, a)
 }
@@ -105,17 +111,22 @@ func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 	return err
 }
 
-// check checks that the user may answer, and that the answer matches the form. It adds the form's defaults.
-func (q *approvalRequest) check(a *command.Answer) (err error) {
-	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, a.By) {
+// checkAssignee checks that a user may answer.
+func (q *approvalRequest) checkAssignee(user string) error {
+	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, user) {
 		return submit.Refuse(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. "+
 			"With the administrator's token or none, set the header %s", wire.HeaderUser)
 	}
-	if q.form == nil || a.Skip {
-		return nil
+	return nil
+}
+
+// signalOf returns the name of the signal that a step waits for, or "" if it is another kind of step.
+func signalOf(step *workflow.NodeStatus) string {
+	var logic dag.NodeLogic
+	if json.Unmarshal(step.Logic, &logic) != nil || logic.Answer == nil {
+		return ""
 	}
-	a.Result, err = q.form.Answer("answer", a.Result)
-	return err
+	return logic.Answer.Signal
 }
 
 // signalRun sends a signal to a run. The node that waits for it receives it, or

@@ -102,7 +102,8 @@ func (h *Handlers) nodeEndpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(200, "The step, and the state of the run.", endpoint.Of[wire.Cleared]()),
 			Codes:   []string{wire.CodeNotFound, wire.CodeConflict, wire.CodeNotAssigned}},
 		{Method: "POST", Path: "/v1/runs/:id/tasks/:node/answer", Do: h.answerNode, Tag: "runs", Needs: auth.Submit, Summary: "Answer an approval",
-			About: "The body is the answer: any JSON that matches the approval's form. It becomes the step's result. If the approval has assignees, " +
+			About: "The body is the answer, which becomes the step's result. It must match the approval's form. " +
+				`Without a form, send {"approved": true} or {"approved": false}. If the approval has assignees, ` +
 				"only they can answer. With the administrator's token or without authentication, the header X-Windrow-User must name one of them.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: []string{"approved"},
 			Body:    endpoint.Anything().WithExample(endpoint.Object{"approved": true}),

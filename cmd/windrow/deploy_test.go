@@ -358,7 +358,7 @@ func TestCommands_explainSurprisingResults(t *testing.T) {
 
 func TestRejection_skipsStepsThatIgnoreIt(t *testing.T) {
 	s := newShop(t)
-	for answer, want := range map[string]string{`{"approved":false}`: "the approval was rejected", `{"approved":true}`: "v1", `{}`: "v1", `"yes"`: "v1"} {
+	for answer, want := range map[string]string{`{"approved":false}`: "the approval was rejected", `{"approved":true}`: "v1", `true`: "v1"} {
 		s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"ask-ann":{"approve":{"timeout":"1ms","default":`+answer+`}},
 			"pay":{"task":".pay","input":1,"after":["ask-ann"]},"tell":{"task":".pay","input":2,"after":["ask-ann"],"trigger_rule":"all_done"}}}]`)
 		s.do("run show --wait 1m "+s.do("workflow run bill"), want, "v2")

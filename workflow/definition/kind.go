@@ -205,19 +205,22 @@ func (r *reader) approve(a *wire.Approval) error {
 			return err
 		}
 	}
+	var form *schema.Schema
+	var err error
 	if a.Form != nil {
-		form, err := schema.Compile(a.Form)
+		form, err = schema.Compile(a.Form)
 		if err != nil {
 			return wrong("form", err.Error())
 		}
 		r.s.succeedsIfRejected = form.HasProperty("approved")
-		if a.Default != nil {
-			if answer.Default, err = form.Answer("default", a.Default); err != nil {
-				return err
-			}
-		}
 	}
-	return r.checkDefault(a.Default, a.Timeout)
+	if err := r.checkDefault(a.Default, a.Timeout); err != nil {
+		return err
+	}
+	if a.Default != nil {
+		answer.Default, err = CheckAnswer("default", form, a.Default)
+	}
+	return err
 }
 
 // checkDefault returns an error for a default that can never apply.

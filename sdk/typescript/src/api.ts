@@ -2610,7 +2610,7 @@ export interface WorkflowDefinition {
   on_success?: Call[];
   on_failure?: Call[];
   on_deadline?: Call[];
-  /** `run_state` selects which failed steps make the run fail. With "any_failed", all steps do, unless they have AllowFailure. With "leaves", only steps without downstream steps do, as in Airflow. */
+  /** `run_state` selects which failed steps make the run fail. With "any_failed", all steps do, unless they have allow_failure. With "leaves", only steps without downstream steps do, as in Airflow. */
   run_state?: "any_failed" | "leaves";
   /** the first failure ends the run */
   fail_fast?: boolean;

@@ -263,7 +263,7 @@ export class Client {
     return this.request("POST /v1/runs/{id}/signals/{name}", { path: { id, name }, body: value, ...options });
   }
 
-  /** Answers the approval that a step waits for, with any JSON value. If it has assignees, `user` must be one of them. */
+  /** Answers the approval that a step waits for, with a value that matches its form. If it has assignees, `user` must be one of them. */
   answerNode(id: string, node: string, user: string, answer: unknown, options: Abortable = {}): Promise<api.Started> {
     return this.#answer(id, node, user, answer, options);
   }
