@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/api/openapi"
 	"github.com/windrow-dev/windrow/api/overview"
 	"github.com/windrow-dev/windrow/api/queues"
+	"github.com/windrow-dev/windrow/api/reference"
 	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/api/schedules"
 	"github.com/windrow-dev/windrow/api/settings"
@@ -79,7 +80,7 @@ func (s *Server) registerEndpoints() {
 	all := s.endpoints()
 	for i := range all {
 		e := &all[i]
-		do := s.service.Serve(e)
+		do := s.service.Serve(e, reference.QueryNames(e))
 		if e.Method == fiber.MethodGet {
 			s.app.Head(e.Route(), do) // the clients of net/http and curl -I send HEAD requests
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/api/reference"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -39,7 +40,7 @@ func (s *Server) ForTasks() *TaskAPI {
 	all := s.endpoints()
 	for i := range all {
 		if e := &all[i]; slices.Contains(taskEndpoints, e.Method+" "+e.Path) {
-			app.Add(e.Method, e.Path, service.Serve(e))
+			app.Add(e.Method, e.Path, service.Serve(e, reference.QueryNames(e)))
 		}
 	}
 	app.Use(func(*fiber.Ctx) error {

@@ -42,6 +42,7 @@ type Request struct {
 	service  *Service
 	endpoint *Endpoint
 	path     path
+	declared []string // names of the endpoint's query parameters
 	releases []func()
 	decoded  Body            // what Decode has read
 	fresh    bool            // Start has waited for the newest state
@@ -94,6 +95,9 @@ func (req *Request) fill() (err error) {
 		}
 	}
 	if err := req.Authorize(e.Needs); err != nil { // before anything is looked up
+		return err
+	}
+	if err := req.checkQuery(); err != nil {
 		return err
 	}
 	if e.has(Writes) && !e.has(Open) {

@@ -44,11 +44,11 @@ type Service struct {
 	TraceURL      string          // page with a trace, which replaces {trace_id}; may be empty
 }
 
-// Serve returns the Fiber handler of an endpoint.
-func (s *Service) Serve(e *Endpoint) fiber.Handler {
+// Serve returns the Fiber handler of an endpoint. query lists the names of its query parameters, as they appear in a URL.
+func (s *Service) Serve(e *Endpoint, query []string) fiber.Handler {
 	p := pathOf(e)
 	return func(c *fiber.Ctx) error {
-		req := &Request{HTTP: c, Context: s.Running, running: s.Running, service: s, endpoint: e, path: p, Access: accessOf(c)}
+		req := &Request{HTTP: c, Context: s.Running, running: s.Running, service: s, endpoint: e, path: p, declared: query, Access: accessOf(c)}
 		defer req.release()
 		if s.Tracer != nil {
 			req.startSpan()

@@ -3,7 +3,9 @@ package reference
 import (
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/openapi"
 	"github.com/windrow-dev/windrow/api/runs"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -114,6 +116,22 @@ func parameters() openapi.Members[*openapi.Parameter] {
 	}
 	list.Sort()
 	return list
+}
+
+// knownParameters returns the result of parameters, which the caller must not change.
+var knownParameters = sync.OnceValue(parameters)
+
+// QueryNames returns the names of an endpoint's query parameters, as they appear in a URL.
+func QueryNames(e *endpoint.Endpoint) []string {
+	known := knownParameters()
+	var names []string
+	for _, key := range (*operation)(e).paramNames() {
+		p, ok := known.Get(key)
+		if ok && p.In == "query" {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 // streamParameters returns the parameters of events and logs.

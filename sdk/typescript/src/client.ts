@@ -83,7 +83,7 @@ export class Client {
       const key = options.idempotencyKey && n > 0 ? `${options.idempotencyKey}-${n}` : options.idempotencyKey;
       const request = { method: "POST", path: "/v1/tasks/batch", body: lines.join(""), contentType: "application/x-ndjson" };
       try {
-        ids.push(...(await this.#connection.json<api.Batch>({ ...request, key, wait: step, signal: options.signal })).ids);
+        ids.push(...(await this.#connection.json<api.Batch>({ ...request, key, extraTime: step, signal: options.signal })).ids);
       } catch (error) {
         if (error instanceof APIError && error.line) error.line += ids.length;
         throw n > 0 ? new BatchError(ids, error) : error;

@@ -32,6 +32,8 @@ export interface Request {
   user?: string | undefined;
   /** The number of seconds for which the server can wait before it answers. */
   wait?: number;
+  /** The number of additional seconds that the server may need for a large request. */
+  extraTime?: number;
   signal?: AbortSignal | undefined;
   /** Leaves the body of the response to the caller. */
   stream?: boolean;
@@ -123,7 +125,7 @@ export class Connection {
     if (request.wait) query.set("wait", `${request.wait}s`);
     if (request.method === "GET" && this.index) query.set("min_index", String(this.index));
     const url = `${server}${request.path}${query.size ? `?${query}` : ""}`;
-    const limit = new Limit(attemptTime + (request.wait ?? 0) * 1000, request.signal);
+    const limit = new Limit(attemptTime + ((request.wait ?? 0) + (request.extraTime ?? 0)) * 1000, request.signal);
     const send = this.#options.fetch ?? fetch;
     try {
       const response = await send(url, { method: request.method, headers, body: request.body ?? null, signal: limit.signal });

@@ -37,6 +37,8 @@ class Request:
     """The person who answers an approval."""
     wait: float = 0
     """The number of seconds for which the server can wait before it answers."""
+    extra_time: float = 0
+    """The number of additional seconds that the server may need for a large request."""
     stream: bool = False
 
 
@@ -188,7 +190,7 @@ class Cluster:
             query["min_index"] = self.index
         url = server + request.path + ("?" + urlencode(query, doseq=True) if query else "")
         for _ in range(5):
-            timeout = _ATTEMPT + request.wait
+            timeout = _ATTEMPT + request.wait + request.extra_time
             reply: Reply = yield Attempt(request.method, url, headers, request.body, timeout, request.stream)
             self.index = max(self.index, int(reply.headers.get("x-windrow-index") or 0))
             if reply.status not in (307, 308) or "location" not in reply.headers:

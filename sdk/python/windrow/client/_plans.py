@@ -84,7 +84,7 @@ def submit_batch(cluster: Cluster, calls: Iterable[api.Call | CanvasForm], key: 
         body = b"\n".join(lines[start : start + _MAX_BATCH])
         part = f"{key}-{start // _MAX_BATCH}" if key and start else key
         request = Request(
-            "POST", "/v1/tasks/batch", body=body, content_type="application/x-ndjson", key=part, wait=_WAIT
+            "POST", "/v1/tasks/batch", body=body, content_type="application/x-ndjson", key=part, extra_time=_WAIT
         )
         try:
             found: Any = yield from cluster.json(request)
