@@ -31,3 +31,21 @@ func TestQuery_refusesUnknownParameters(t *testing.T) {
 		b.do("GET", path, "").ok(200, nil)
 	}
 }
+
+func TestForm_refusesPartsThatAreNotFiles(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	b.do("PUT", "/v1/workflows/pay", `{"tasks":{"ask":{"approve":{}}}}`).ok(201, nil)
+	send := func(disposition string) *answer {
+		body := "--b\r\nContent-Disposition: form-data; " + disposition + "\r\n\r\n{}\r\n--b--\r\n"
+		return b.do("POST", "/v1/workflows/pay/runs", body, "Content-Type: multipart/form-data; boundary=b")
+	}
+	for _, name := range []string{"call", "params", "in.csv"} {
+		p := send("name="+name).problem(400, wire.CodeBadRequest)
+		if !strings.Contains(p.Detail, `in the part "run"`) {
+			t.Errorf("%s: %s", name, p.Detail)
+		}
+	}
+	send("name=run").ok(202, nil)
+	send("name=stdin; filename=-").ok(202, nil)
+}

@@ -125,6 +125,9 @@ func (r *formReader) readPart(form *Form, part *multipart.Part) error {
 	case isJSON:
 		exceeded := submit.Refuse(wire.CodeTooLarge, "the part %q is larger than %d bytes. %s", name, r.maxJSON, r.advice)
 		return form.JSON.fill(&partReader{part, r.maxJSON, exceeded}, r.maxJSON)
+	case part.FileName() == "":
+		return submit.Refuse(wire.CodeBadRequest, "the part %q is not a file, because it has no filename: send JSON in the part %q, "+
+			"and files as in curl -F NAME=@PATH", Clip(name), r.req.endpoint.Body.FormPart)
 	case len(form.files) == queue.MaxFiles:
 		return submit.Refuse(wire.CodeTooLarge, "the form has more than %d files: pack them into an archive", queue.MaxFiles)
 	}

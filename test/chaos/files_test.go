@@ -94,7 +94,8 @@ func randomForm(m *maker, schema map[string]any) (body []byte, contentType strin
 	for name, part := range schema["properties"].(map[string]any) { // there is only one
 		_ = form.WriteField(name, string(windrow.JSON(m.value("", part, 0)))) // a buffer accepts everything
 	}
-	_ = form.WriteField("in", string(blob(m.rand, small)))
+	file, _ := form.CreateFormFile("in", "in")
+	_, _ = file.Write(blob(m.rand, small))
 	_ = form.Close()
 	return b.Bytes(), form.FormDataContentType()
 }

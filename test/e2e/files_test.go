@@ -29,7 +29,8 @@ func formOf(parts ...string) (body []byte, header string) {
 	var b bytes.Buffer
 	w := multipart.NewWriter(&b)
 	for i := 0; i < len(parts); i += 2 {
-		_ = w.WriteField(parts[i], parts[i+1]) // a buffer accepts everything
+		part, _ := w.CreateFormFile(parts[i], "file") // a buffer accepts everything
+		_, _ = part.Write([]byte(parts[i+1]))
 	}
 	_ = w.Close()
 	return b.Bytes(), "Content-Type: " + w.FormDataContentType()

@@ -163,7 +163,8 @@ func submit(t *testing.T, n *testnode.Node, path string, parts files) string {
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
 	for name, content := range parts {
-		_ = form.WriteField(name, content) // a buffer does not fail
+		part, _ := form.CreateFormFile(name, "file") // a buffer does not fail
+		_, _ = part.Write([]byte(content))
 	}
 	_ = form.Close()
 	answer := n.Do("POST", path+"?wait=2m", &body, "Content-Type: "+form.FormDataContentType())
