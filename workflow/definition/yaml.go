@@ -96,6 +96,10 @@ func (w *yamlWriter) value(n *yaml.Node, depth int) error {
 // number matches numbers that are also valid in JSON.
 var number = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?$`)
 
+// lossyNumber matches the start of numbers such as postal codes and phone numbers. YAML would drop
+// their first characters, or read them as octal.
+var lossyNumber = regexp.MustCompile(`^(\+|-?0[0-9_])`)
+
 func (w *yamlWriter) scalar(n *yaml.Node) error {
 	switch n.Tag {
 	case "!!null":
@@ -105,6 +109,10 @@ func (w *yamlWriter) scalar(n *yaml.Node) error {
 		if number.MatchString(n.Value) {
 			w.WriteString(n.Value)
 			return nil
+		}
+		if lossyNumber.MatchString(n.Value) {
+			const reason = `line %d: %.40s is ambiguous: quote it if it is a string, or write the number without a leading 0 or +`
+			return &wire.FieldError{Reason: fmt.Sprintf(reason, n.Line, n.Value)}
 		}
 		var v any
 		if err := n.Decode(&v); err != nil {
