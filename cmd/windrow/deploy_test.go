@@ -305,7 +305,7 @@ func TestRetry_dryRunReportsWhatTheRetryDoes(t *testing.T) {
 func TestCopy_keepsTheOtherParameters(t *testing.T) {
 	s := newShop(t)
 	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","tasks":{"pay":{"task":".pay","input":"${params.a + params.b}"}},
-		"params":{"a":{"type":"integer","default":1},"b":{"type":"integer","default":1}}}]`)
+		"params":{"properties":{"a":{"type":"integer","default":1},"b":{"type":"integer","default":1}}}}]`)
 	s.do("workflow run bill --wait --param b=5 --copy "+s.do("workflow run bill --param a=20"), "v25")
 }
 

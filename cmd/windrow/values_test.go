@@ -80,7 +80,7 @@ func (s *shop) connection(name string) *secret.Target {
 
 func TestValues_areKeptOrRejected(t *testing.T) {
 	s := newShop(t)
-	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","params":{"k":{}},"tasks":{"pay":{"task":".pay"}}}]`)
+	s.push("v", `"tasks":[{"name":"pay"}],"workflows":[{"name":"bill","params":{"properties":{"k":{}}},"tasks":{"pay":{"task":".pay"}}}]`)
 	s.do("workflow pause bill")
 	s.do("secret set key --file values_test.go")
 	s.do("connection set uses-key postgresql://etl@db.example.com/shop")

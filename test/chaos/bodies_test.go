@@ -33,7 +33,7 @@ var nodeKinds = []string{
 
 // lastingWorkflow is never replaced, so that it can always be started and
 // backfilled. Its runs wait for an answer.
-const lastingWorkflow = `{"schedule":"@daily","params":{"text":{"default":"t"},"flag":{"default":true},"items":{"default":[1,2,3]}},` +
+const lastingWorkflow = `{"schedule":"@daily","params":` + paramsSchema + `,` +
 	`"tasks":{"n0":{"task":"echo.main","input":1},"ask":{"approve":{"subject":"Continue?"}},"go":{"signal":{"name":"go","timeout":"2s","soft_fail":true}}}}`
 
 // workflowBody returns a definition with up to limit nodes in random order.
@@ -52,7 +52,7 @@ func workflowBody(r *rand.Rand, limit int) string {
 	}
 	options := []string{"", `"max_active_runs":1,`, `"max_active_runs":3,`, `"fail_fast":true,`, `"timeout":"5s",`, `"run_state":"leaves",`}[r.IntN(6)]
 	options += []string{"", `"schedule":"@every 3s",`, `"schedule":"@daily",`}[r.IntN(3)]
-	return fmt.Sprintf(`{%s"params":{"text":{"default":"t"},"flag":{"default":true},"items":{"default":[1,2,3]}},"tasks":{%s}}`, options, strings.Join(nodes, ","))
+	return fmt.Sprintf(`{%s"params":%s,"tasks":{%s}}`, options, paramsSchema, strings.Join(nodes, ","))
 }
 
 // canvasBody returns a canvas that is nested at most depth levels deep.
@@ -185,3 +185,6 @@ func prepared(r *rand.Rand, op string, s size) (body string, ok bool) {
 
 // restorable has the fields of a request that this cluster accepts for a restore.
 var restorable = fmt.Sprintf(`"backup":{"created_at":"2026-12-24T03:00:00Z","node":"n1","state_machine_version":%d},"replace":true`, state.Version)
+
+// paramsSchema declares the parameters that the steps of the workflows use.
+const paramsSchema = `{"properties":{"text":{"default":"t"},"flag":{"default":true},"items":{"default":[1,2,3]}}}`

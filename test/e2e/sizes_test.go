@@ -17,7 +17,7 @@ func TestSizes_serverSurvivesLargeRequests(t *testing.T) {
 	t.Parallel()
 	n := testnode.Start(t)
 	c := n.Client()
-	text := `{"params": {"t": {"type": "string"}}, "tasks": {"wait": {"wait": {"for": "1h"}}, "s": {"signal": {"name": "s"}, "after": ["wait"]}, ` +
+	text := `{"params": {"properties": {"t": {"type": "string"}}}, "tasks": {"wait": {"wait": {"for": "1h"}}, "s": {"signal": {"name": "s"}, "after": ["wait"]}, ` +
 		`"ask": {"approve": {"subject": "` + strings.Repeat("${params.t}", 15) + `"}}}}`
 	if _, err := c.Workflows.PutText(t.Context(), "large", []byte(text), false, false); err != nil {
 		t.Fatal(err)
