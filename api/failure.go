@@ -25,6 +25,9 @@ func (s *Server) fail(c *fiber.Ctx, err error) error {
 	if p.Status == fiber.StatusNotFound && strings.Contains(c.Get(fiber.HeaderAccept), "text/html") && placeURL.MatchString(c.OriginalURL()) {
 		return c.Redirect("./" + strings.Repeat("../", strings.Count(c.Path(), "/")-1) + "#" + c.OriginalURL()) // relative, because a proxy can add a prefix
 	}
+	if p.Code == wire.CodeNoRoute && !strings.HasPrefix(c.Path(), "/v1/") {
+		p.Detail += ". The paths of the API start with /v1/"
+	}
 	if p.Code == wire.CodeInternal {
 		p.Incident = s.incident(c.Method(), c.Path(), err)
 		p.Detail = "internal error: the node's log has the cause; search it for this incident"

@@ -283,7 +283,10 @@ func TestAnswer(t *testing.T) {
 	b.do("POST", path+"/tasks/ok/answer", `{}`).problem(403, wire.CodeNotAssigned)
 	b.do("POST", path+"/tasks/ok/answer", `1`, wire.HeaderUser+": ann").problem(400, wire.CodeInvalidField)
 	b.do("POST", path+"/tasks/ok/answer", `{"yes":true}`, wire.HeaderUser+": ann").ok(200, nil)
-	b.do("POST", path+"/signals/other", `5`).problem(409, wire.CodeConflict) // no step would receive it
+	unknown := b.do("POST", path+"/signals/other", `5`).problem(409, wire.CodeConflict) // no step would receive it
+	if !strings.Contains(unknown.Detail, "use one of go.") {
+		t.Errorf("the error does not list the signals: %s", unknown.Detail)
+	}
 	b.do("POST", path+"/signals/go", `5`).ok(200, nil)
 	var r wire.Run
 	b.do("GET", path+"?wait=1m", "").ok(200, &r)

@@ -123,7 +123,7 @@ func ofNode(err error) *submit.Error {
 func ofFiber(e *fiber.Error) *submit.Error {
 	switch e.Code {
 	case fiber.StatusNotFound:
-		return submit.Refuse(wire.CodeNoRoute, "no endpoint has this path: the API is under /v1, see GET /docs")
+		return submit.Refuse(wire.CodeNoRoute, "no endpoint has this path: GET /docs lists all endpoints")
 	case fiber.StatusMethodNotAllowed:
 		return submit.Refuse(wire.CodeMethodNotAllowed, "the Allow header lists the methods of this endpoint")
 	case fiber.StatusRequestEntityTooLarge:

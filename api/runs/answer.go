@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -129,6 +130,18 @@ func signalOf(step *workflow.NodeStatus) string {
 	return logic.Answer.Signal
 }
 
+// signalsOf returns the sorted names of the signals that steps wait for.
+func signalsOf(steps []workflow.NodeStatus) []string {
+	var names []string
+	for i := range steps {
+		if name := signalOf(&steps[i]); name != "" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // signalRun sends a signal to a run. The node that waits for it receives it, or
 // else the first node that will wait for it.
 func (h *Handlers) signalRun(req *endpoint.Request) error {
@@ -144,16 +157,14 @@ func (h *Handlers) signalRun(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(v.Nodes, func(n workflow.NodeStatus) bool {
-		var l dag.NodeLogic
-		if json.Unmarshal(n.Logic, &l) != nil {
-			return false
+	if known := signalsOf(v.Nodes); !slices.Contains(known, name) {
+		advice := "it waits for no signals"
+		if len(known) > 0 {
+			advice = "use one of " + queue.Clip(strings.Join(known, ", "), 500)
 		}
-		return l.Answer != nil && l.Answer.Signal == name
-	}) {
 		_, err := h.Find(req.Namespace, req.ID)
-		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: check the name. "+
-			"If a task calls wait_for, send it to the id of that task: windrow signal ID %[2]s", req.ID, name))
+		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: %s. "+
+			"If a task calls wait_for, send it to the id of that task: windrow signal ID %[2]s", req.ID, name, advice))
 	}
 	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Signal: name, Result: body, Idem: req.Idempotency})
 }

@@ -45,6 +45,10 @@ func (h *Handlers) getFile(req *endpoint.Request) error {
 	}
 	name, _ := url.PathUnescape(req.Param("+")) // no file has the empty name
 	i := slices.IndexFunc(d.Artifacts.Files, func(f queue.File) bool { return f.Name == name })
+	if i < 0 && d.Spec.IsNode() && d.Spec.Task == "map" {
+		return submit.Refuse(wire.CodeNotFound, "task %s is a map, whose files belong to the tasks of its items: "+
+			"find their ids with GET /v1/runs/%s/tasks/STEP", req.ID, d.Run)
+	}
 	if i < 0 {
 		return submit.Refuse(wire.CodeNotFound, "task %s has no file %q: a task keeps the files that its call lists in outputs, if it succeeds",
 			req.ID, endpoint.Clip(name))

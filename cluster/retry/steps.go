@@ -210,7 +210,8 @@ func (r *Retrier) clear(req Request, v *workflow.RunProgress, c *clearing) (*wir
 		}
 		set.Code = command.Versions{{Kind: command.KindModule, Name: name, Version: module.Version}}
 	case c.options.Version != 0:
-		return nil, fieldError("version", "workflow "+v.Workflow+" belongs to no module: retry a failed task of the run with a version instead")
+		return nil, fieldError("version", "workflow "+v.Workflow+" belongs to no module, and a retry keeps the run's definition. "+
+			`To use a newer definition, start a run with {"again": "RUN_ID"}. To use other code, retry a failed task of the run with a version`)
 	}
 	items, err := repeatedItems(r.state, v, c.nodes, cmp.Or(repeat, &dag.Repeat{}))
 	out := clearedOf(v, c.nodes)

@@ -78,7 +78,8 @@ func (c *fileClaims) claim(ctx context.Context, files map[string]string) (digest
 func (c *fileClaims) claimBlob(ctx context.Context, f queue.File) (err error) {
 	field := "files." + f.Name
 	if !IsDigest(f.Digest) {
-		return fieldError(field, fmt.Sprintf(`%.80q is not a digest: use the "sha256:…" of a blob, or send the file as multipart/form-data`, f.Digest))
+		return fieldError(field, fmt.Sprintf(`%.80q is not a digest: use the "sha256:…" of a blob, or send the file as multipart/form-data. `+
+			`In a workflow step, refer to a file of the run as "${run.files['NAME']}"`, f.Digest))
 	}
 	cluster, uploads := c.submitter.cluster, c.submitter.UploadQuota
 	upload, isUploaded := uploads.ledger.find(c.namespace, f.Digest)

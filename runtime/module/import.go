@@ -209,7 +209,7 @@ func foreignHost(module, name string, kind wasm.Kind) foreign {
 			"belongs to emscripten's JavaScript host. Build with wasi-sdk's clang --target=wasm32-wasip1, or with emcc -sSTANDALONE_WASM -sPURE_WASI"}
 	case module == "env" && (name == "__linear_memory" || name == "__indirect_function_table" || name == "__stack_pointer"):
 		return foreign{CodeUnknownImport, "belongs to object files and shared libraries that are not linked into a program yet. " +
-			"Link it: clang --target=wasm32-wasip1 -o task.wasm FILES, without -c, -r and -shared"}
+			"Link it: clang --target=wasm32-wasi --sysroot=/usr -o task.wasm FILES, without -c, -r and -shared"}
 	case module == "GOT.mem", module == "GOT.func", module == "env" && kind == wasm.KindGlobal && strings.HasPrefix(name, "__"):
 		return foreign{CodeUnknownImport, "belongs to a shared library for a dynamic linker. " +
 			"Link an executable or a reactor: without -shared and -fPIC (C reactor: -mexec-model=reactor; Rust: crate-type = [\"cdylib\"] for wasm32-wasip1)"}

@@ -54,7 +54,7 @@ var sources = []struct {
 	{"<", "HTML or XML, perhaps the error page of a failed download", "check the file, and download it again"},
 	{"#!", "a script", uploadAdvice},
 	{"package ", "Go source", "compile it: GOOS=wasip1 GOARCH=wasm go build -o task.wasm"},
-	{"#include", "C or C++ source", "compile it: clang --target=wasm32-wasip1 -o task.wasm FILE"},
+	{"#include", "C or C++ source", "compile it: clang --target=wasm32-wasi --sysroot=/usr -Os -s -o task.wasm FILE"},
 	{"fn ", "Rust source", "compile it: cargo build --release --target wasm32-wasip1"},
 	{"use ", "Rust source", "compile it: cargo build --release --target wasm32-wasip1"},
 	{"import ", "JavaScript, TypeScript or Python source", scriptAdvice},

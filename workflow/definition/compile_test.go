@@ -143,6 +143,7 @@ func TestFaults(t *testing.T) {
 		`{"params":{"rate":{"type":"number","default":0.3}},"tasks":{"a":{"task":"m.t"}}}`:                                             "params: must be a JSON Schema",
 		`{"params":{"type":"object","rate":0.3},"tasks":{"a":{"task":"m.t"}}}`:                                                         "params: must be a JSON Schema",
 		`{"params":{"title":"Sales"},"tasks":{"a":{"task":"m.t"}}}`:                                                                    "params: must be a JSON Schema",
+		`{"tasks":{"a":{"task":"m.t","when":"${params.x} > 3"}}}`:                                                                      "tasks.a.when: takes a bare expression",
 		`{"tasks":{"a":{"signal":{"name":"go","default":1}}}}`:                                                                         "tasks.a.signal.default: is used after the timeout",
 		`{"tasks":{"a":{"task":"m.t","outlets":["s3://x"]}}}`:                                                                          `tasks.a.outlets[0]: "s3://x" is not a valid asset name`,
 		`{"tasks":{"a":{"task":"m.t","inlets":["x","x"]}}}`:                                                                            `tasks.a.inlets[1]: is used twice`,

@@ -29,7 +29,7 @@ func JSON(text []byte) ([]byte, error) {
 	}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
-		return nil, &wire.FieldError{Reason: "the body is not valid YAML: " + strings.TrimPrefix(err.Error(), "yaml: ")}
+		return nil, &wire.FieldError{Reason: "the body is not valid YAML: " + strings.TrimPrefix(err.Error(), "yaml: ") + syntaxAdvice(text)}
 	}
 	if len(doc.Content) == 0 {
 		return nil, &wire.FieldError{Reason: "the body is empty"}
@@ -39,6 +39,20 @@ func JSON(text []byte) ([]byte, error) {
 		return nil, err
 	}
 	return w.Bytes(), nil
+}
+
+// unquotedExpression matches an expression without quotes after the start of a list or an object on the same line.
+var unquotedExpression = regexp.MustCompile(`[\[{](.*[,:])?\s*\$\{`)
+
+// syntaxAdvice returns a sentence about the likely cause of a syntax error, or "".
+func syntaxAdvice(text []byte) string {
+	switch {
+	case !bytes.Contains(text, []byte("\n")) && !bytes.HasPrefix(text, []byte("{")):
+		return ". It has no line breaks: with curl, use --data-binary instead of -d"
+	case unquotedExpression.Match(text):
+		return `. Inside […] and {…}, put expressions in quotes, as in ["${params.day}"]`
+	}
+	return ""
 }
 
 type yamlWriter struct {

@@ -34,6 +34,20 @@ func TestJSON(t *testing.T) {
 	}
 }
 
+func TestJSON_namesTheFix(t *testing.T) {
+	for text, want := range map[string]string{
+		"tasks:  a:    task: m.t":         "--data-binary",
+		"a:\n  argv: [a, ${params.x}]\n":  "in quotes",
+		"a:\n  input: {x: ${params.x}}\n": "in quotes",
+		"zip: 01234\n":                    "quote it",
+	} {
+		_, err := JSON([]byte(text))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
 func FuzzJSON(f *testing.F) {
 	f.Add("a: [1, {b: c}]")
 	f.Add("a: &a {b: c}\nd: *a")

@@ -3,6 +3,7 @@ package expr
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,7 +34,14 @@ type Expr struct {
 func (e *Expr) Size() int { return e.size }
 
 // ParseExpr parses a bare expression, as in the field choose.
-func ParseExpr(text string, s Scope) (*Expr, error) { return parse(text, s, place{}) }
+func ParseExpr(text string, s Scope) (*Expr, error) {
+	e, err := parse(text, s, place{})
+	fault, ok := errors.AsType[*Fault](err)
+	if ok && strings.HasPrefix(fault.Reason, "syntax error") && strings.Contains(text, "${") {
+		fault.Reason = "takes a bare expression: remove the ${ and }, as in params.size > 3"
+	}
+	return e, err
+}
 
 // ParseCondition parses a bare expression that returns true or false, as in the
 // field when.

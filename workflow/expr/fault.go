@@ -133,10 +133,21 @@ func (e *Expr) mistake(err error) error {
 	}
 	if inner, ok := errors.AsType[*types.Err](err); ok {
 		if at := e.ast.NativeRep().SourceInfo().GetStartLocation(inner.NodeID()); at.Line() > 0 {
-			return e.at.fault(e.field, at.Line(), at.Column(), clip(unwrapped(inner)))
+			return e.at.fault(e.field, at.Line(), at.Column(), e.withAdvice(clip(unwrapped(inner))))
 		}
 	}
 	return &Fault{Field: e.field, Reason: clip(err.Error())}
+}
+
+// stepFiles matches a reference to the output files of a step.
+var stepFiles = regexp.MustCompile(`\btasks(\.\w+|\[[^]]*\])\.files\b`)
+
+// withAdvice adds the likely fix to the reason for which an evaluation has failed.
+func (e *Expr) withAdvice(reason string) string {
+	if strings.HasPrefix(reason, "no such key") && stepFiles.MatchString(e.ast.Source().Content()) {
+		return reason + ". If this is a file, add it to the outputs of the step that writes it"
+	}
+	return reason
 }
 
 func unwrapped(err *types.Err) string {
