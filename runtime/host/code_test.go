@@ -152,6 +152,20 @@ func TestSavedCode_survivesRestartsAndKeepsSecrets(t *testing.T) {
 	}
 }
 
+// A release with a new SDK takes the machine code of the old runtime, which a new engine cannot load.
+func TestLanguage_survivesANewSDKAndEngine(t *testing.T) {
+	old, m := newHost(t, withScripts), program(t, "one")
+	state(t, old, m, "one", "few")
+	if err := old.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	h := newHost(t, withRelease(), func(c *Config) {
+		c.CacheDir = old.cfg.CacheDir
+		c.SandboxArgs, c.CompileArgs = append(c.SandboxArgs, sandbox.SkipGuardPages), append(c.CompileArgs, sandbox.SkipGuardPages)
+	})
+	state(t, h, m, "new one", "few")
+}
+
 func TestSavedCode_countsTowardsTheCache(t *testing.T) {
 	old := newBlobs().module(t, currentCode(t, newHost(t, withScripts), program(t, "one")))
 	h := newHost(t, func(c *Config) { c.CacheSize = 1 })

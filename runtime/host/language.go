@@ -52,7 +52,11 @@ func (c *compiler) language(ctx context.Context, name string) (*language, error)
 		if err := os.RemoveAll(dir); err != nil { // it is damaged
 			return err
 		}
-		return c.compileLanguage(l, dir)
+		err := c.compileLanguage(l, dir)
+		if errors.Is(err, errStaleCode) { // it has been deleted
+			err = c.compileLanguage(l, dir)
+		}
+		return err
 	})
 	if errors.Is(err, errCompileTime) { // the user's module is not at fault
 		return nil, fmt.Errorf("prepare %s: this machine is too slow to compile it in time: raise the limit with windrowd --module-limits", name)
@@ -128,8 +132,23 @@ func (c *compiler) compileLanguage(l *languages.Runtime, dir string) error {
 		if err := c.h.cfg.ShareCode(c.ctx, name, file.Name(), tmp, func() error { return c.rewriteAndFill(file.Name(), tmp, frame.ArgLanguage) }); err != nil {
 			return err
 		}
-		return c.buildBase(l, tmp, tmp)
+		err := c.buildBase(l, tmp, tmp)
+		if errors.Is(err, errStaleCode) { // the code comes from the runtime of an earlier release, which had another engine
+			c.forgetCodeOf(tmp)
+		}
+		return err
 	})
+}
+
+// forgetCodeOf deletes all directories that share the machine code of the given one.
+func (c *compiler) forgetCodeOf(dir string) {
+	digest, err := wasmDigest(dir)
+	if err != nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forgetWasm([]string{digest})
 }
 
 // buildBase creates a base image in dir. code is the directory with the compiled language runtime.
