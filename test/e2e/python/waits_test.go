@@ -15,7 +15,7 @@ const functionsInPython = `
 import random
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from windrow import Fatal, Retry, Run, context, defer, progress, replace, sleep, state, task, wait_any, wait_for, workflow
+from windrow import Fatal, Result, Retry, context, defer, progress, replace, sleep, state, task, wait_any, wait_for, workflow
 
 PAGES = bytearray(b"x" * (6 << 20))
 
@@ -43,7 +43,7 @@ def large():
 def receives():
     runs = [large.delay(), large.delay()]
     for run in runs:
-        Run(run.id).get()  # so that both have ended
+        Result(run.id).get()  # so that both have ended
     wait_any(*runs)
     return [len(run.get()) >> 20 for run in runs]
 
