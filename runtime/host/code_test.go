@@ -163,7 +163,9 @@ func TestLanguage_survivesANewSDKAndEngine(t *testing.T) {
 		c.CacheDir = old.cfg.CacheDir
 		c.SandboxArgs, c.CompileArgs = append(c.SandboxArgs, sandbox.SkipGuardPages), append(c.CompileArgs, sandbox.SkipGuardPages)
 	})
-	state(t, h, m, "new one", "few")
+	if o := run(t, h, call(m, "few", `{}`)); !o.OK {
+		t.Errorf("%+v", o.Error)
+	}
 }
 
 func TestSavedCode_countsTowardsTheCache(t *testing.T) {
