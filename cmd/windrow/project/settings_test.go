@@ -32,7 +32,7 @@ func TestAddSettings_readsTheEnvironment(t *testing.T) {
 	if want := map[string]string{"LIMIT": "100000000000000000000000", "DEBUG": "true"}; err != nil || !maps.Equal(m.Env, want) {
 		t.Errorf("got %v, %v", m.Env, err)
 	}
-	if _, err := manifestWith(t, Python, pyprojectFile, "[tool.windrow.env]\nHOSTS = ['a']"); err == nil || !strings.Contains(err.Error(), "HOSTS must be a text") {
+	if _, err := manifestWith(t, Python, pyprojectFile, "[tool.windrow.env]\nHOSTS = ['a']"); err == nil || !strings.Contains(err.Error(), "HOSTS must be a string") {
 		t.Errorf("a list gives %v", err)
 	}
 }

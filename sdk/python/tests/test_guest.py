@@ -53,7 +53,7 @@ def guest(source: str, program: str, entry: str = "job", **others: str) -> dict:
         )
     if done.returncode:
         raise AssertionError(done.stderr)
-    return json.loads(done.stdout)
+    return json.loads(done.stdout.splitlines()[-1])  # the lines before it are the log
 
 
 @unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start processes")
