@@ -23,11 +23,13 @@ type Modules struct {
 	limits module.Limits
 	mu     sync.Mutex
 	known  map[string]*knownModule
+	// loading has a channel for each module that is being loaded, which is closed afterwards.
+	loading map[string]chan struct{}
 }
 
 // NewModules returns an empty cache of the modules in a store.
 func NewModules(blobs *Store, limits module.Limits) *Modules {
-	return &Modules{blobs: blobs, limits: limits, known: map[string]*knownModule{}}
+	return &Modules{blobs: blobs, limits: limits, known: map[string]*knownModule{}, loading: map[string]chan struct{}{}}
 }
 
 // knownModule is a loaded module with the time of its last use.
@@ -66,8 +68,47 @@ func (m *Modules) Keep(digest string) (keep bool) {
 	return keep
 }
 
-// Fetch implements worker.Modules.
+// Fetch implements worker.Modules. Concurrent calls load a module only once: after a restart,
+// hundreds of assignments can ask for it, and validating it takes up to seconds.
 func (m *Modules) Fetch(ctx context.Context, digest string) (host.Module, error) {
+	for {
+		done, isFirst := m.startLoading(digest)
+		if isFirst {
+			break
+		}
+		select {
+		case <-done:
+		case <-ctx.Done():
+			return host.Module{}, context.Cause(ctx)
+		}
+		if found, ok := m.Local(digest); ok {
+			return found, nil
+		}
+	}
+	defer m.endLoading(digest)
+	return m.load(ctx, digest)
+}
+
+// startLoading reports whether the caller is to load a module. Otherwise, done is closed when another one has tried it.
+func (m *Modules) startLoading(digest string) (done <-chan struct{}, isFirst bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if other, ok := m.loading[digest]; ok {
+		return other, false
+	}
+	m.loading[digest] = make(chan struct{})
+	return nil, true
+}
+
+func (m *Modules) endLoading(digest string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	close(m.loading[digest])
+	delete(m.loading, digest)
+}
+
+// load reads and validates a module, and adds it to the cache.
+func (m *Modules) load(ctx context.Context, digest string) (host.Module, error) {
 	if err := m.storeBuiltin(ctx, digest); err != nil {
 		return host.Module{}, err
 	}
