@@ -25,7 +25,7 @@ func NewOverlay(t testing.TB) *Overlay {
 		if !ok {
 			continue
 		}
-		b, err := os.ReadFile(path) //nolint:gosec // whoever sets GOFLAGS runs the tests, too
+		b, err := os.ReadFile(path)
 		if err == nil {
 			err = json.Unmarshal(b, &file)
 		}
@@ -77,7 +77,7 @@ func CopyReplacing(t testing.TB, from, to, old, replacement string) {
 	if n := strings.Count(string(code), old); n != 1 {
 		t.Fatalf("%s contains %q %d times, want once: adapt the test to the changed code", from, old, n)
 	}
-	if err := os.WriteFile(to, []byte(strings.Replace(string(code), old, replacement, 1)), 0o600); err != nil { //nolint:gosec // a path of the test
+	if err := os.WriteFile(to, []byte(strings.Replace(string(code), old, replacement, 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

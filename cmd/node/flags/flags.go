@@ -83,7 +83,8 @@ func New() *pflag.FlagSet {
 		"URL of an OpenTelemetry collector that receives traces, such as http://localhost:4318 (default: OTEL_EXPORTER_OTLP_ENDPOINT; without it, no traces)")
 	f.String("trace-url", "", "page of your tracing system for a trace, such as http://localhost:16686/trace/{trace_id}; the web UI links to it")
 	signInFlags(f)
-	f.String("recover", "", "after the loss of most servers: show this server's newest data, or with =NAME, continue with server NAME alone; see docs/guides/cluster.md")
+	f.String("recover", "",
+		"after the loss of most servers: show this server's newest data, or with =NAME, continue with server NAME alone; see docs/guides/cluster.md")
 	f.Lookup("recover").NoOptDefVal = ShowData
 	f.Bool("health", false, "check whether the node with these options is ready, and exit with 0 or 1")
 	f.Bool("version", false, "print the version and exit")

@@ -23,7 +23,8 @@ func signInFlags(f *pflag.FlagSet) {
 	f.StringSlice("oidc-scopes", []string{"openid", "profile", "email"}, "scopes to ask the provider for; some need groups, too")
 	f.String("oidc-name-claim", "email", "claim with the name of a person, such as preferred_username")
 	f.String("oidc-groups-claim", "groups", "claim with the groups of a person; a dot separates nested names, such as realm_access.roles")
-	f.StringSlice("oidc-roles", nil, "who gets which role: GROUP=ROLE:NAMESPACE, with an e-mail address, *@DOMAIN or * instead of the group; see docs/guides/security.md")
+	f.StringSlice("oidc-roles", nil,
+		"who gets which role: GROUP=ROLE:NAMESPACE, with an e-mail address, *@DOMAIN or * instead of the group; see docs/guides/security.md")
 	f.String("oidc-expires", "12h", "time after which people must sign in again; new groups take effect then")
 }
 

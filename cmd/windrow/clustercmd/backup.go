@@ -92,7 +92,8 @@ func (g *Group) backupVerify() *cobra.Command {
 				return cli.FailCheck(fmt.Errorf("%s: %w", args[0], err))
 			}
 			if n := len(s.Backup.MissingBlobs); n > 0 {
-				return cli.FailCheck(fmt.Errorf("%s is intact, but lacks %d blobs that were missing on every server, such as %s. Keep an older backup that has them", args[0],
+				return cli.FailCheck(fmt.Errorf("%s is intact, but lacks %d blobs that were missing on every server, such as %s. "+
+					"Keep an older backup that has them", args[0],
 					n, s.Backup.MissingBlobs[0]))
 
 			}

@@ -88,7 +88,8 @@ sandbox, unless you add --compare. That also loads it as a worker does, in your 
 and prints the differences in tasks, signal receivers, translations, time zones and
 periodic tasks.`),
 		g.importKind("airflow", "PATH", "Check Airflow's DAG files", "windrow import airflow dags/",
-			`Check an Airflow DAG file, or a folder of them, in the same way as an upload. If a node is reachable, the check is a dry run on that node, with its variables, connections and pools.`),
+			`Check an Airflow DAG file, or a folder of them, in the same way as an upload. `+
+				`If a node is reachable, the check is a dry run on that node, with its variables, connections and pools.`),
 	)
 	return cmd
 }

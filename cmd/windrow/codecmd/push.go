@@ -68,8 +68,9 @@ A name such as proj.celery:app is a Celery application in the current folder, as
 
 A folder of Airflow DAGs is uploaded one file at a time. A broken file keeps its last good
 version, and the command lists its error and exits with code 4.`,
-		Example: "  windrow push job.py\n  windrow push shop/ --dry-run\n  windrow push etl.yaml\n  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
-		Args:    cli.ArgCount(1, 1),
+		Example: "  windrow push job.py\n  windrow push shop/ --dry-run\n  windrow push etl.yaml\n" +
+			"  windrow push proj.celery:app\n  windrow push build/out.wasm --name sums",
+		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p.path = args[0]
 			if isWorkflowFile(p.path) {

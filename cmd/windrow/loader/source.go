@@ -137,7 +137,9 @@ func Push(ctx context.Context, a *cli.App, client *windrow.Client, c *Code, name
 
 // PushArchive uploads a source archive without the parts that the namespace has. The first request has no
 // parts, and its error names those that are missing. watch receives the progress of each request in bytes, and can be nil.
-func PushArchive(ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption, watch func(sent, size int64)) (*wire.Module, bool, error) {
+func PushArchive(
+	ctx context.Context, client *windrow.Client, name string, whole []byte, options []windrow.PushOption, watch func(sent, size int64),
+) (*wire.Module, bool, error) {
 	pieces, err := archive.Split(whole)
 	if err != nil {
 		return nil, false, err

@@ -167,9 +167,10 @@ func quotasGiven(list []string) (map[string]*int64, error) {
 
 func (g *Group) namespaceDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:               "delete NAME",
-		Short:             "Delete the settings of a namespace",
-		Long:              "Delete the settings of a namespace. This restores the default quotas, and resumes\nthe namespace if it was stopped. Its tasks and modules are kept.",
+		Use:   "delete NAME",
+		Short: "Delete the settings of a namespace",
+		Long: "Delete the settings of a namespace. This restores the default quotas, and resumes\n" +
+			"the namespace if it was stopped. Its tasks and modules are kept.",
 		Example:           "  windrow namespace delete batch",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(cli.NamespaceNames),
