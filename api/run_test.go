@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -258,6 +259,7 @@ func TestLinkedCalls(t *testing.T) {
 // A batch can contain as many calls with callbacks as without. All of them are
 // accepted together, in parts that each fit a command.
 func TestLargeBatchOfLinkedCalls(t *testing.T) {
+	checkout.OnlyFull(t) // with the race detector on a busy machine, the request can exceed its time limit
 	t.Parallel()
 	b := startOn(t, &crowded)
 	var body strings.Builder
