@@ -147,7 +147,9 @@ func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue
 	if err != nil {
 		return nil, c.denial(spec, name, err)
 	}
-	return c.targetOf(conn), nil
+	target := c.targetOf(conn)
+	target.Optional = c.secrets.IsOptional(spec, name)
+	return target, nil
 }
 
 // user returns the task of an attempt that uses a connection. A built-in task can use all

@@ -167,6 +167,7 @@ func (l *Local) openStream(ctx context.Context, q *worker.HostCall) (connect.Ses
 		return nil, l.cluster.denial(task, to.Host, err)
 	}
 	target := l.cluster.targetOf(found)
+	target.Optional = l.secrets.IsOptional(task, to.Host)
 	for _, t := range append([]*connect.Target{target}, target.Others...) {
 		t.HostTLS, t.Attempt, t.Module = to.HostTLS, fmt.Sprint(q.ID, q.Fence), task.Module
 	}

@@ -202,10 +202,13 @@ func (s *Server) request(ctx context.Context, c *worker.HostCall, r *Request, bo
 	if fault, ok := errors.AsType[*UnreachableError](err); ok {
 		s.Log.Warn("the connection's system is unreachable", "task", c.ID, "connection", r.Connection, "err", fault.Cause)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("connection %s: %w", r.Connection, err)
+	if err == nil {
+		return answer, nil
 	}
-	return answer, nil
+	if e := connect.Explain(err); e.IsDenial() {
+		err = conn.Deny(e.Message)
+	}
+	return nil, fmt.Errorf("connection %s: %w", r.Connection, err)
 }
 
 // emitAsset reports a change of an asset. The sandbox puts an id before the argument of the

@@ -117,7 +117,7 @@ func (h *HTTP) Do(ctx context.Context, to *connect.Target, a *Request, body []by
 	}
 	target, err := httpproxy.Below(to.BaseURL, a.Path)
 	if err != nil {
-		return nil, err
+		return nil, to.Deny(err.Error())
 	}
 	r, err := newRequest(ctx, to, target, a, body)
 	if err != nil {

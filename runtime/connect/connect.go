@@ -35,6 +35,8 @@ type Target struct {
 	// HostTLS reports that TLS in the guest has no effect, because its host does TLS. A
 	// protocol can then offer TLS without a handshake.
 	HostTLS bool
+	// Optional reports that the task can do without this host, so that a refusal is an ordinary error.
+	Optional bool
 	// Attempt names the attempt that opens a session.
 	Attempt string
 	// Module is the module of that attempt. Modules do not share kept connections.

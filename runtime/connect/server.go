@@ -18,17 +18,22 @@ type Server struct {
 func (s *Server) Open(ctx context.Context, to *Target) (Session, error) {
 	p := s.Protocols[to.Type]
 	if p == nil {
-		return nil, &Error{Denied, fmt.Sprintf("connection %s: tasks cannot use connections of type %q", to.Name, to.Type)}
+		return nil, to.Deny(fmt.Sprintf("connection %s: tasks cannot use connections of type %q", to.Name, to.Type))
 	}
 	session, err := p.Open(ctx, to)
 	if err == nil {
+		if to.Optional {
+			session = optionalSession{session}
+		}
 		return traced(ctx, session), nil
 	}
 	e := Explain(err)
-	if e.Kind != Denied && e.Kind != Missing {
-		s.Log.Warn("failed to open a connection for a task", "namespace", to.Namespace, "connection", to.Name, "type", to.Type, "err", err)
+	message := fmt.Sprintf("connection %s: %s", to.Name, e.Message)
+	if e.IsDenial() {
+		return nil, to.Deny(message)
 	}
-	return nil, &Error{e.Kind, fmt.Sprintf("connection %s: %s", to.Name, e.Message)}
+	s.Log.Warn("failed to open a connection for a task", "namespace", to.Namespace, "connection", to.Name, "type", to.Type, "err", err)
+	return nil, &Error{e.Kind, message}
 }
 
 // Close closes all kept connections.

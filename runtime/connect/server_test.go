@@ -36,8 +36,8 @@ func TestServer_explainsErrors(t *testing.T) {
 		{context.DeadlineExceeded, connect.TimedOut, "in time"},
 		{&net.DNSError{Name: "db.invalid", IsNotFound: true}, connect.Unreachable, "db.invalid is unknown"},
 		{&net.DNSError{IsTimeout: true}, connect.TimedOut, "in time"},
-		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, connect.Denied, "set ca"},
-		{tls.RecordHeaderError{Msg: "no"}, connect.Denied, "tls to off"},
+		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, connect.Missing, "set ca"},
+		{tls.RecordHeaderError{Msg: "no"}, connect.Missing, "tls to off"},
 		{io.EOF, connect.Unreachable, "closed"},
 		{errors.New("the password is 123"), connect.Unreachable, "see the log"},
 	} {
@@ -52,7 +52,7 @@ func TestServer_explainsErrors(t *testing.T) {
 
 func TestServer_refusesUnknownTypes(t *testing.T) {
 	s := connect.Server{Protocols: map[string]connect.Protocol{"x": protocol{}}}
-	if _, err := s.Open(t.Context(), &connect.Target{Type: "oracle"}); connect.Explain(err).Kind != connect.Denied || !strings.Contains(err.Error(), `"oracle"`) {
+	if _, err := s.Open(t.Context(), &connect.Target{Type: "oracle"}); connect.Explain(err).Kind != connect.Missing || !strings.Contains(err.Error(), `"oracle"`) {
 		t.Error(err)
 	}
 	if session, err := s.Open(t.Context(), &connect.Target{Type: "x"}); err != nil || !connect.IsSecure(session) {

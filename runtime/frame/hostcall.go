@@ -25,6 +25,10 @@ const CodeNoConnection = -1000
 // separated by commas. The parent starts these children if it has to kill the attempt.
 const OpKeepChildren int32 = 1001
 
+// OpStreamRefusal is a host call of the sandbox itself, made when the status page shows a refusal on a stream.
+// The reply has CodeNoConnection and the message.
+const OpStreamRefusal int32 = 1002
+
 // HostCall is a host call that the parent must answer. The attempt waits for
 // the reply.
 type HostCall struct {

@@ -41,6 +41,7 @@ type layout struct {
 	recall  atomic.Uint64 // parent: attempts up to this number must not start
 	cancel  atomic.Uint64 // parent: number of the last attempt that was cancelled
 	resets  atomic.Uint32 // parent: bit n-1 is set if stream n of the running attempt was reset
+	refused atomic.Uint64 // parent: number of the last attempt that has had a refusal on a stream
 }
 
 // MapStatusPage maps the page of a file. The caller closes fd.
@@ -164,3 +165,9 @@ func (p *StatusPage) SetReset(stream uint32, on bool) {
 
 // IsReset reports whether a stream has ended because of an error.
 func (p *StatusPage) IsReset(stream uint32) bool { return p.at.resets.Load()&(1<<(stream-1)) != 0 }
+
+// Refuse records a refusal on a stream of an attempt. The parent calls it before it sends the error for the guest's driver.
+func (p *StatusPage) Refuse(seq uint64) { p.at.refused.Store(seq) }
+
+// Refused reports whether an attempt has had a refusal on a stream. OpStreamRefusal returns its message.
+func (p *StatusPage) Refused(seq uint64) bool { return p.at.refused.Load() == seq }

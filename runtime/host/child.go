@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -69,6 +70,8 @@ type child struct {
 	asking     uint64                  // number of the attempt that waits for a host call; 0 if none
 	reply      *frame.HostCallReply    // reply that waits for the pipe
 	streams    [abi.MaxStreams]*stream // of the running attempt, by number minus 1
+	// streamRefusal is the message of the last refusal on one of those streams. Their goroutines set it.
+	streamRefusal atomic.Pointer[string]
 
 	dying  string // error type for the running attempt after a kill; empty while the child lives
 	reason string // explanation of the kill for people

@@ -26,6 +26,15 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 		}
 		return true
 	}
+	if q.Op == frame.OpStreamRefusal {
+		message := c.streamRefusal.Load()
+		if message == nil {
+			return false
+		}
+		c.reply = &frame.HostCallReply{Seq: q.Seq, Code: frame.CodeNoConnection, Data: []byte(*message)}
+		l.sendReply(c)
+		return true
+	}
 	if q.Op == frame.OpKeepChildren {
 		c.reply = &frame.HostCallReply{Seq: q.Seq}
 		l.sendReply(c)

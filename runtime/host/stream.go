@@ -2,6 +2,7 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -62,6 +63,7 @@ func (r *streamRequest) Accept(flags uint32) net.Conn {
 		_ = guest.Close()
 		return ended
 	}
+	s.seq = r.call.Seq
 	answer := binary.LittleEndian.AppendUint32(nil, r.call.Stream)
 	answer = binary.LittleEndian.AppendUint32(answer, flags)
 	reply := &frame.HostCallReply{Seq: r.call.Seq, Data: answer}
@@ -91,14 +93,16 @@ const (
 type stream struct {
 	*net.UnixConn
 	number uint32
+	seq    uint64 // of its attempt
 	// first contains bytes that the guest has sent with its CONNECT. It then receives the
 	// stream together with the answer to them, so that it waits only once.
 	first []byte
 	open  func() // passes the other end to the guest, if that has not happened
 
-	mu    sync.Mutex
-	reset bool
-	page  *frame.StatusPage // while the guest has the other end
+	mu      sync.Mutex
+	reset   bool
+	refusal string
+	child   *child // while the guest has the other end
 }
 
 // newStream creates both ends of a stream.
@@ -152,23 +156,41 @@ func (s *stream) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reset = true
-	if s.page != nil {
-		s.page.SetReset(s.number, true)
+	s.publish()
+}
+
+// Refuse makes the attempt fail with a message, even if the guest handles the stream's error.
+func (s *stream) Refuse(message string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refusal = cmp.Or(s.refusal, message)
+	s.publish()
+}
+
+// publish shows the stream's state on the status page. The caller holds s.mu.
+func (s *stream) publish() {
+	if s.child == nil {
+		return
+	}
+	s.child.page.SetReset(s.number, s.reset)
+	if s.refusal != "" {
+		s.child.streamRefusal.Store(new(s.refusal))
+		s.child.page.Refuse(s.seq)
 	}
 }
 
 // begin connects the stream to the status page of its sandbox.
-func (s *stream) begin(page *frame.StatusPage) {
+func (s *stream) begin(c *child) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.page = page
-	page.SetReset(s.number, s.reset)
+	s.child = c
+	s.publish()
 }
 
 // end stops the traffic with the sandbox. Bytes that have arrived can still be read.
 func (s *stream) end() {
 	s.mu.Lock()
-	s.page = nil
+	s.child = nil
 	s.mu.Unlock()
 	raw, err := s.SyscallConn()
 	if err == nil {
@@ -183,7 +205,7 @@ func (c *child) openStream(s *stream, theirs *os.File) error {
 		old.end()
 	}
 	c.streams[s.number-1] = s
-	s.begin(c.page)
+	s.begin(c)
 	return c.pass(theirs)
 }
 

@@ -96,15 +96,20 @@ func (r *runner) stream(op int32, arg []byte) uint64 {
 	if r.streams.sessions[n] == nil {
 		return r.refuse(abi.CodeArgument, errNotOpen(n))
 	}
+	var code uint64
 	switch op {
 	case abi.OpClose:
 		r.streams.close(n)
 		delete(r.streams.sessions, n)
-		return 0
 	case abi.OpReceive:
-		return r.receive(n, arg[4:])
+		code = r.receive(n, arg[4:])
+	default:
+		code = r.send(n, arg[4:], op == abi.OpSend)
 	}
-	return r.send(n, arg[4:], op == abi.OpSend)
+	if r.host.refusal == nil && r.page.Refused(r.attempt.Seq) {
+		return r.ask(frame.OpStreamRefusal, nil) // as the answer to this call, the refusal is part of the replay log
+	}
+	return code
 }
 
 func errNotOpen(n uint32) string { return fmt.Sprintf("stream %d is not open", n) }

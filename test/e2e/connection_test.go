@@ -81,9 +81,9 @@ func TestConnections(t *testing.T) {
 		{"unnamed", "/", `failed: the task does not name connection "unnamed"`},
 		{"other", "/", "failed: module caller is not allowed"},
 		{"missing", "/", `failed: no connection "missing"`},
-		{"private", "/", "unreachable"},
-		{"server", "/v1/tasks", "unreachable"}, // refused although --egress-allow contains its address
-		{"worker", "/v1/tasks", "unreachable"},
+		{"private", "/", "the address of the system is not allowed"},
+		{"server", "/v1/tasks", "the address of the system is not allowed"}, // refused although --egress-allow contains its address
+		{"worker", "/v1/tasks", "the address of the system is not allowed"},
 	} {
 		input, err := json.Marshal(map[string]string{"Connection": x.connection, "Path": x.path})
 		if err != nil {

@@ -126,7 +126,7 @@ func (k *keys) get(ctx context.Context) (aws.Credentials, error) {
 	key, err := k.provider.Retrieve(ctx)
 	if refused, ok := errors.AsType[smithy.APIError](err); ok {
 		code := k.redactor(sessionToken(k.to)).Bytes([]byte(refused.ErrorCode()))
-		err = &httpproxy.Refusal{Status: http.StatusForbidden,
+		err = &httpproxy.Refusal{Status: http.StatusForbidden, Transient: true,
 			Message: fmt.Sprintf("connection %s: cannot assume the role: STS says %.50q. Check role_arn, external_id and the trust policy", k.to.Name, code)}
 	}
 	return key, err

@@ -141,7 +141,7 @@ func (s *session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	scope := readScope(r)
 	to, err := s.route(r, scope)
 	if err != nil {
-		httpproxy.Refuse(w, err)
+		httpproxy.Refuse(w, r, err)
 		return
 	}
 	// The system receives a signature instead of the secret key. Errors can contain the

@@ -148,7 +148,7 @@ func (s *session) hashBody(out *http.Request) (string, error) {
 	context.AfterFunc(out.Context(), free)
 	switch {
 	case errors.Is(err, connect.ErrBusy):
-		return "", &httpproxy.Refusal{Status: http.StatusServiceUnavailable, Message: "connection " + s.name + ": " + err.Error()} // the SDKs try again
+		return "", &httpproxy.Refusal{Status: http.StatusServiceUnavailable, Message: "connection " + s.name + ": " + err.Error(), Transient: true} // the SDKs try again
 	case err != nil:
 		return "", fmt.Errorf("read the body: %w", err)
 	case len(body) > maxHashed:

@@ -40,7 +40,7 @@ type Exchange struct {
 // Forward sends a guest's request to the system, and the response to the guest.
 func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) {
 	if strings.EqualFold(r.Method, http.MethodConnect) || strings.EqualFold(r.Method, http.MethodTrace) {
-		Refuse(w, refusal(http.StatusMethodNotAllowed, "connections do not support the method %s", r.Method))
+		Refuse(w, r, refusal(http.StatusMethodNotAllowed, "connections do not support the method %s", r.Method))
 		return
 	}
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
@@ -154,7 +154,7 @@ func (b *guestBody) Read(p []byte) (int, error) {
 		}
 		b.t.ended.Store(true)
 	} else if err != nil {
-		err = refusal(http.StatusBadRequest, "the body of the request is broken: %v", err)
+		err = failure(http.StatusBadRequest, "the body of the request is broken: %v", err)
 	}
 	return n, err
 }
@@ -163,20 +163,30 @@ func (b *guestBody) Read(p []byte) (int, error) {
 type Refusal struct {
 	Status  int
 	Message string
+	// Transient marks a failure that can also happen without Windrow, and that the task may therefore handle.
+	// All other refusals fail the attempt: see connect.Refuse.
+	Transient bool
 }
 
 // Error implements error.
 func (r *Refusal) Error() string { return r.Message }
 
 func refusal(status int, format string, args ...any) error {
-	return &Refusal{status, fmt.Sprintf(format, args...)}
+	return &Refusal{Status: status, Message: fmt.Sprintf(format, args...)}
+}
+
+func failure(status int, format string, args ...any) error {
+	return &Refusal{Status: status, Message: fmt.Sprintf(format, args...), Transient: true}
 }
 
 // Refuse answers a request that the host does not forward.
-func Refuse(w http.ResponseWriter, err error) {
+func Refuse(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusBadGateway
-	if r, ok := errors.AsType[*Refusal](err); ok {
-		status = r.Status
+	if refused, ok := errors.AsType[*Refusal](err); ok {
+		status = refused.Status
+		if !refused.Transient {
+			connect.Refuse(guestOf(r), refused.Message)
+		}
 	}
 	http.Error(w, "windrow: "+err.Error(), status)
 }
@@ -191,13 +201,14 @@ const closedIdle = "http: server closed idle connection"
 func (u *Upstream) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if _, ok := errors.AsType[*Refusal](err); ok {
 		closeAfter(w.Header())
-		Refuse(w, err)
+		Refuse(w, r, err)
 		return
 	}
 	if r.Context().Err() != nil {
 		panic(http.ErrAbortHandler) // the guest has left
 	}
 	u.log.Warn("the connection's system is unreachable", "connection", u.name, "err", err)
+	connect.RefuseIfDenied(guestOf(r), u.name, err)
 	guest, _, hijackErr := http.NewResponseController(w).Hijack()
 	if hijackErr != nil {
 		panic(http.ErrAbortHandler)

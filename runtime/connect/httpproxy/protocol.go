@@ -68,7 +68,7 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 func (s *session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	target, byName, err := s.locate(r)
 	if err != nil {
-		Refuse(w, err)
+		Refuse(w, r, err)
 		return
 	}
 	x := &Exchange{}
@@ -214,7 +214,7 @@ func Serve(ctx context.Context, guest net.Conn, h http.Handler, log *slog.Logger
 		MaxHeaderBytes:               headerBytes,
 		DisableGeneralOptionsHandler: true,
 		ErrorLog:                     slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-		BaseContext:                  func(net.Listener) context.Context { return ctx },
+		BaseContext:                  func(net.Listener) context.Context { return context.WithValue(ctx, guestKey{}, guest) },
 		ConnState: func(_ net.Conn, state http.ConnState) {
 			switch state {
 			case http.StateClosed:
@@ -229,6 +229,15 @@ func Serve(ctx context.Context, guest net.Conn, h http.Handler, log *slog.Logger
 	_ = server.Serve(l) // ends when the listener is closed
 	_ = guest.Close()
 	return nil
+}
+
+// guestKey is the key of the guest's stream in the context of a request.
+type guestKey struct{}
+
+// guestOf returns the stream on which a request has arrived.
+func guestOf(r *http.Request) net.Conn {
+	guest, _ := r.Context().Value(guestKey{}).(net.Conn)
+	return guest
 }
 
 // single is a listener with one connection. Accept then waits until the connection is no

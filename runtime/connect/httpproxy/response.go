@@ -79,6 +79,7 @@ func (t *trip) explainAbort(w http.ResponseWriter) {
 		return
 	}
 	t.log.Warn("aborted a response that contains a credential", "connection", t.name)
+	connect.Refuse(guestOf(t.guest), fmt.Sprintf("connection %s: %v", t.name, redact.ErrFound))
 	guest, _, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return // the server closes the stream

@@ -145,6 +145,6 @@ func (t *tokens) explain(err error) error {
 		Code string `json:"error"`
 	}
 	_ = json.Unmarshal(refused.Body, &body) // the status is enough
-	return refusal(http.StatusBadGateway, "connection %s: the request for a token has failed with status %d %.50q: check the credentials and the scopes",
+	return failure(http.StatusBadGateway, "connection %s: the request for a token has failed with status %d %.50q: check the credentials and the scopes",
 		t.to.Name, refused.Response.StatusCode, redactor(t.to).Bytes([]byte(body.Code)))
 }

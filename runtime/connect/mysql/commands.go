@@ -126,6 +126,7 @@ const maxName = 1 << 10
 // refuse ignores a command. The server itself sends the error, so that it comes after the
 // answers to earlier commands.
 func (f *filter) refuse(why string) error {
+	f.Refuse(why)
 	for n := int64(maxFrame); n == maxFrame; {
 		start, err := f.In.Peek(headerBytes)
 		if err != nil {

@@ -28,7 +28,7 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	defer func() { _ = guest.Close() }()
 	lease, err := s.pool.Get(ctx, s.to)
 	if err != nil {
-		return writePacket(guest, 0, s.explain(err).payload(false)...)
+		return writePacket(guest, 0, s.explain(guest, err).payload(false)...)
 	}
 	r := relay.New(guest)
 	if lease, err = s.accept(ctx, lease, guest, r.In); err != nil {
@@ -73,7 +73,7 @@ func (s *session) accept(ctx context.Context, lease *pool.Lease[*conn], guest ne
 		lease, err = s.pool.Get(ctx, chosen)
 	}
 	if err != nil {
-		return lease, report(guest, sequence, s.explain(err))
+		return lease, report(guest, sequence, s.explain(guest, err))
 	}
 	return lease, s.welcome(ctx, lease.Conn, guest, w, sequence)
 }
@@ -81,11 +81,12 @@ func (s *session) accept(ctx context.Context, lease *pool.Lease[*conn], guest ne
 // welcome logs in to the server, and answers the driver's login.
 func (s *session) welcome(ctx context.Context, c *conn, guest net.Conn, w *wish, sequence byte) error {
 	if s.to.Schema != "" && !isDatabaseOf(s.to, w.database) && w.database != w.user {
+		connect.Refuse(guest, otherDatabase(s.to))
 		return report(guest, sequence, &serverError{1044, "42000", otherDatabase(s.to)})
 	}
 	w.database = cmp.Or(s.to.Schema, w.database)
 	if err := c.ready(ctx, w.options); err != nil {
-		return report(guest, sequence, s.explain(err))
+		return report(guest, sequence, s.explain(guest, err))
 	}
 	return writePacket(guest, sequence, answerOK, 0, 0, byte(c.status), byte(c.status>>8), 0, 0)
 }
@@ -113,8 +114,9 @@ func otherDatabase(to *connect.Target) string {
 // cannotConnect is the code that drivers themselves use for a server that is down.
 const cannotConnect = 2003
 
-// explain returns an error for a driver. It never contains the password.
-func (s *session) explain(err error) *serverError {
+// explain returns an error for a driver, and reports it as a refusal if it is one. It never contains the password.
+func (s *session) explain(guest net.Conn, err error) *serverError {
+	connect.RefuseIfDenied(guest, s.to.Name, err)
 	if busy, ok := errors.AsType[*pool.BusyError](err); ok {
 		return &serverError{1040, "08004", busy.Error()}
 	}

@@ -235,7 +235,7 @@ func forwardedParameters(to *connect.Target, asked map[string]string) (map[strin
 		case name == "user", name == "database", strings.HasPrefix(name, extensionPrefix):
 		case name == "replication":
 			if !slices.Contains([]string{"false", "off", "no", "0"}, value) {
-				return nil, &refusal{"0A000", "tasks cannot use the replication protocol"}
+				return nil, denial("0A000", "tasks cannot use the replication protocol")
 			}
 		default:
 			all[name] = value
@@ -276,5 +276,5 @@ func checkDatabase(to *connect.Target, database, user string) error {
 	if slices.Contains([]string{"", own, user, to.Name}, database) {
 		return nil
 	}
-	return &refusal{"3D000", fmt.Sprintf("database %q does not exist in this connection: use %q, or none", database, own)}
+	return denial("3D000", fmt.Sprintf("database %q does not exist in this connection: use %q, or create another connection", database, own))
 }

@@ -66,6 +66,7 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	}
 	lease, err := s.connect(ctx, first.start)
 	if err != nil {
+		connect.RefuseIfDenied(guest, s.to.Name, err)
 		return send(guest, errorFor(s.to, err))
 	}
 	key := s.protocol.register(s.to, lease.Conn)

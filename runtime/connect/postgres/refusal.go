@@ -25,6 +25,11 @@ type refusal struct{ code, text string }
 // Error implements error.
 func (r *refusal) Error() string { return r.text }
 
+// denial returns a refusal of something that the database itself may well allow. See connect.Refuse.
+func denial(code, text string) error {
+	return errors.Join(&refusal{code, text}, &connect.Error{Kind: connect.Denied, Message: text})
+}
+
 // errorFor returns the error that a driver receives instead of a connection.
 func errorFor(to *connect.Target, err error) *pgproto3.ErrorResponse {
 	code, text := codeUnreachable, connect.Explain(err).Message

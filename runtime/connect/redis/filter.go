@@ -142,6 +142,7 @@ func (f *filter) decide(rule rule, args [][]byte) error {
 		// The server itself sends the error, so that it comes after the answers to earlier
 		// commands: it repeats the name of an unknown command.
 		text := fmt.Sprintf("%s is refused for tasks: %s", name, refused)
+		f.Refuse("the Redis command " + text)
 		instead = [][]byte{[]byte(text[:min(len(text), maxName)])}
 	}
 	return f.send(instead)

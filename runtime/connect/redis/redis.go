@@ -124,6 +124,7 @@ func (s *session) chooseFirst() (databases []string) {
 // ignore the errors of some commands. LOADING says that a server is not ready. For this code, unlike
 // for ERR, drivers report a connection error, and try again if they do so for a server that is down.
 func (s *session) fail(r *relay.Relay, guest net.Conn, why error) error {
+	connect.RefuseIfDenied(guest, s.to.Name, why)
 	if _, busy := errors.AsType[*pool.BusyError](why); !busy {
 		s.log.Warn("failed to connect to Redis for a task", "namespace", s.to.Namespace, "connection", s.to.Name, "err", why)
 		why = connect.Explain(why)

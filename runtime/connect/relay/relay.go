@@ -212,3 +212,6 @@ func SkipTo(marker []byte, r io.Reader) (before, after []byte, err error) {
 	}
 	return nil, nil, errLongAnswer
 }
+
+// Refuse reports a command that the host does not pass on. See connect.Refuse.
+func (r *Relay) Refuse(message string) { connect.Refuse(r.guest, message) }

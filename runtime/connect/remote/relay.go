@@ -22,6 +22,7 @@ const (
 	frameData byte = iota
 	frameClose
 	frameReset
+	frameRefusal // its text is the message of connect.Refuse
 )
 
 // relay carries the bytes between a connection and a stream, until one of them or ctx ends. Each side waits while the other
@@ -63,14 +64,21 @@ func relay(ctx context.Context, conn net.Conn, s Stream) error {
 func send(s Stream, from net.Conn) (last byte) {
 	frame := make([]byte, 1+maxPiece)
 	frame[0] = frameData
+	reported := new(reports) // only the session on a server makes reports
+	if p, ok := from.(*pipe); ok {
+		reported = p.reported
+	}
 	for {
 		n, err := from.Read(frame[1:])
+		if message := reported.refusal.Swap(nil); message != nil { // it must arrive before the error for the driver
+			_ = s.Send(append([]byte{frameRefusal}, *message...))
+		}
 		if n > 0 {
 			_ = s.Send(frame[:1+n]) // only receive can tell whether the other node was lost or has ended the session
 		}
-		switch p, ok := from.(*pipe); {
+		switch {
 		case err == nil:
-		case ok && p.reset.Load(), !errors.Is(err, io.EOF):
+		case reported.reset.Load(), !errors.Is(err, io.EOF):
 			return frameReset
 		default:
 			return frameClose
@@ -85,31 +93,44 @@ func receive(to net.Conn, s Stream) (last byte, err error) {
 		if err != nil || len(frame) == 0 {
 			return frameReset, err
 		}
-		if frame[0] != frameData {
+		switch frame[0] {
+		case frameData:
+			_, _ = to.Write(frame[1:]) // if it is closed, send still forwards its last bytes, and then closes the stream
+		case frameRefusal:
+			connect.Refuse(to, string(frame[1:]))
+		default:
 			return frame[0], nil
 		}
-		_, _ = to.Write(frame[1:]) // if it is closed, send still forwards its last bytes, and then closes the stream
 	}
+}
+
+// reports holds what a session tells the guest's node besides its bytes.
+type reports struct {
+	reset   atomic.Bool            // the guest's end was closed because of an error
+	refusal atomic.Pointer[string] // not sent yet
 }
 
 // pipe is the other end of a guest's connection on a server.
 type pipe struct {
 	net.Conn
-	reset *atomic.Bool // the guest's end was closed because of an error
+	reported *reports
 }
 
 // newPipe returns the connection for a session, and its other end.
 func newPipe() (guest *guestPipe, far *pipe) {
 	a, b := net.Pipe()
-	reset := new(atomic.Bool)
-	return &guestPipe{a, reset}, &pipe{b, reset}
+	reported := new(reports)
+	return &guestPipe{a, reported}, &pipe{b, reported}
 }
 
 // guestPipe is the connection that a session serves.
 type guestPipe struct {
 	net.Conn
-	reset *atomic.Bool
+	reported *reports
 }
 
 // Reset lets the guest see a lost connection. connect.Reset calls it.
-func (p *guestPipe) Reset() { p.reset.Store(true) }
+func (p *guestPipe) Reset() { p.reported.reset.Store(true) }
+
+// Refuse fails the guest's attempt. connect.Refuse calls it.
+func (p *guestPipe) Refuse(message string) { p.reported.refusal.CompareAndSwap(nil, &message) }

@@ -2,7 +2,7 @@
 // each session are carried by one stream between the two nodes.
 //
 // The first frame is the request, the second one the reply. Each later frame starts with its type. It has
-// bytes of the session, or reports that the sender has closed or reset the session. If the stream ends
+// bytes of the session or a refusal, or reports that the sender has closed or reset the session. If the stream ends
 // without that report, the other node was lost.
 package remote
 

@@ -77,7 +77,9 @@ func (c *conversation) leave() {
 	c.lease = nil
 }
 
+// explain returns the text of an error for the guest, and reports it as a refusal if it is one.
 func (c *conversation) explain(err error) string {
+	connect.RefuseIfDenied(c.out, c.to.Name, err)
 	if busy, ok := errors.AsType[*pool.BusyError](err); ok {
 		return busy.Error()
 	}

@@ -21,6 +21,7 @@ var carelessCases = []struct{ task, code, want string }{
 	{"bare", `shutil.which("convert")`, "command_not_found"},
 	{"bare", `multiprocessing.Lock()`, "command_not_found"},
 	{"bare", `socket.socket(type=socket.SOCK_DGRAM)`, "unavailable_package"},
+	{"bare", `socket.create_server(("", 8000))`, "unavailable_package"},
 
 	// Things that are meant to be absent, and the probes of libraries
 	{"bare", `socket.create_connection(("a.metrics.example", 80))`, "caught PermissionError"},

@@ -35,7 +35,8 @@ def install() -> None:
     """Replaces the functions, before packages import them."""
     for function in (getaddrinfo, gethostbyname, gethostbyname_ex, gethostbyaddr, getnameinfo):
         setattr(socket, function.__name__, function)
-    for name, method in {"__init__": _checked_create, "connect": connect, "connect_ex": connect_ex}.items():
+    methods = {"__init__": _checked_create, "bind": bind, "connect": connect, "connect_ex": connect_ex}
+    for name, method in methods.items():
         setattr(socket.socket, name, method)
 
 
@@ -46,6 +47,12 @@ def _checked_create(self: socket.socket, family: int = -1, type: int = -1, proto
         if type in (socket.SOCK_DGRAM, socket.SOCK_RAW) or family == socket.AF_UNIX:
             _refusal.report("package", "socket", "a task cannot use UDP, raw or Unix sockets: use TCP")
         raise
+
+
+def bind(self: socket.socket, address: Any) -> None:
+    if sys._getframe(1).f_code.co_name != "_has_ipv6":  # urllib3's probe
+        _refusal.report("package", "socket", "a task cannot listen on a port, or choose the address that it connects from")
+    _socket.socket.bind(self, address)
 
 
 def connect(self: socket.socket, address: Any) -> None:
