@@ -163,11 +163,11 @@ type uploads struct {
 }
 
 // Accept implements modules.Backend.
-func (u uploads) Accept(ctx context.Context, namespace, name, mediaType string, body io.Reader, owner modules.Owner) (wire.Module, error) {
+func (u uploads) Accept(ctx context.Context, namespace, name, mediaType, sdk string, body io.Reader, owner modules.Owner) (wire.Module, error) {
 	if err := u.CheckSpaceForUpload(ctx); err != nil {
 		return wire.Module{}, err
 	}
-	m, err := u.receiver.Receive(ctx, namespace, name, mediaType, body, owner)
+	m, err := u.receiver.Receive(ctx, upload.Request{Namespace: namespace, Name: name, MediaType: mediaType, Body: body, Owner: owner, SDK: sdk})
 	if missing, ok := errors.AsType[*upload.MissingError](err); ok {
 		return m, &submit.Error{Code: wire.CodeMissingParts, Detail: missing.Error(), Missing: missing.Digests}
 	}

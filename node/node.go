@@ -363,6 +363,11 @@ func (n *Node) openBlobs(context.Context) error {
 	return nil
 }
 
+// readBlob returns the content of a blob. Parts that start before openBlobs can keep this method for later.
+func (n *Node) readBlob(ctx context.Context, digest string) ([]byte, error) {
+	return blobs.Values{Store: n.blobs}.Get(ctx, digest)
+}
+
 // maxBlob returns the size of the largest blob in bytes.
 func (c *Config) maxBlob() int64 { return max(c.MaxModule, c.MaxValue, c.MaxFiles, wire.RestorePart) }
 

@@ -15,7 +15,8 @@ type Backend interface {
 	// Accept reads a module, validates and compiles it, and stores its bytes as a blob. The
 	// returned module has no name, version and time. For an invalid module it returns an
 	// *submit.Error with CodeInvalidModule or CodeMissingParts. An error of body passes unchanged.
-	Accept(ctx context.Context, namespace, name, mediaType string, body io.Reader, owner Owner) (wire.Module, error)
+	// A script module gets the stored SDK with the digest sdk, or the current one if that is empty.
+	Accept(ctx context.Context, namespace, name, mediaType, sdk string, body io.Reader, owner Owner) (wire.Module, error)
 	ModuleStopped(namespace, module string) bool
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Versions lists all versions of a document, oldest first.

@@ -81,7 +81,7 @@ func (h *Handlers) rollBack(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, wire.TypeGzip, in, Owner{h, req.Namespace})
+	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, wire.TypeGzip, old.SDK, in, Owner{h, req.Namespace})
 	if err != nil {
 		return err
 	}

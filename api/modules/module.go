@@ -38,7 +38,7 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}
-	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, req.Media(), in, Owner{h, req.Namespace})
+	m, err := h.backend.Accept(req.Context, req.Namespace, req.Name, req.Media(), "", in, Owner{h, req.Namespace})
 	if err != nil {
 		return h.moduleTooLarge(err)
 	}

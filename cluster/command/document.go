@@ -64,6 +64,7 @@ type Attributes struct {
 	// FullNames lists those tasks of a module that callers name without the module, sorted.
 	FullNames   []string
 	Parts       []string // module: the digests of the blobs that follow its own
+	SDK         string   // script module: the digest of the blob with its SDK
 	Revision    uint32   // module of the built-in tasks: see builtin.Revision
 	PoolSlots   uint32   // pool: its size
 	Concurrency uint32   // worker: limit of concurrent attempts, 0 for none

@@ -259,7 +259,7 @@ func (c *conn) assignment(a *state.Assigned) (out workerproto.Assignment, ok boo
 }
 
 func assignmentOf(a *state.Assigned) workerproto.Assignment {
-	return workerproto.Assignment{Fence: a.Fence, ID: a.ID, Spec: a.Spec, Digest: a.Digest, Attempt: a.Attempt, Delivery: a.Delivery,
+	return workerproto.Assignment{Fence: a.Fence, ID: a.ID, Spec: a.Spec, Digest: a.Digest, SDK: a.SDK, Attempt: a.Attempt, Delivery: a.Delivery,
 		Origin: workerproto.Origin{ClientID: a.Client, Root: nameOf(&a.Root), Parent: nameOf(&a.Parent), Retries: a.Retries}}
 }
 

@@ -137,7 +137,11 @@ func (dc *documents) storeDocument(c *command.PutDocument) command.Result {
 func documentBlobs(d *command.Document) []string {
 	switch d.Kind {
 	case command.KindModule:
-		return append([]string{d.Digest}, d.Attributes.Parts...)
+		digests := append([]string{d.Digest}, d.Attributes.Parts...)
+		if d.Attributes.SDK != "" {
+			digests = append(digests, d.Attributes.SDK)
+		}
+		return digests
 	case command.KindSchedule:
 		plan, _ := codec.Decode[command.NewRun](d.Attributes.RunTemplate) // valid, because admitSchedule has decoded them
 		ask, _ := codec.Decode[command.NewRun](d.Attributes.NextTickRun)

@@ -206,7 +206,7 @@ func (w *goldenWriter) suspension() {
 // names calls a task by its full name, and passes its id on to a second one.
 func (w *goldenWriter) names(s queue.Fence) {
 	module := &command.PutDocument{Kind: command.KindModule, Namespace: storySpace, Name: "mail", Digest: "sha256:08",
-		Attributes: command.Attributes{Tasks: []string{"main", "send_email"}, FullNames: []string{"send_email"}, Parts: []string{"sha256:09"}}}
+		Attributes: command.Attributes{Tasks: []string{"main", "send_email"}, FullNames: []string{"send_email"}, Parts: []string{"sha256:09"}, SDK: "sha256:0b"}}
 	w.do(module)
 	other := *module
 	other.Name = "other"

@@ -86,6 +86,7 @@ type Assigned struct {
 	ID       queue.ID
 	Spec     *queue.Spec // shared and read-only
 	Digest   string      // of the module
+	SDK      string      // digest of its SDK, if it is a script module
 	Attempt  uint32      // counts from 1
 	Delivery uint32
 	Retries  uint32 // attempts that ended in a retry

@@ -373,7 +373,7 @@ func (ss *sessions) assigned(t *task) Assigned {
 		a.Files = ss.blobs.Retained(r.id).Files()
 	}
 	if t.spec.module != nil {
-		a.Digest = t.spec.module.Digest
+		a.Digest, a.SDK = t.spec.module.Digest, t.spec.module.Attributes.SDK
 	}
 	return a
 }

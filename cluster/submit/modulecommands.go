@@ -131,6 +131,7 @@ func (m *Module) document() (put command.PutDocument, err error) {
 		return put, err
 	}
 	put = command.PutDocument{Kind: command.KindModule, Namespace: m.namespace, Name: info.Name, Digest: info.Digest, Body: body, Blobs: []string{info.Digest}}
+	put.Attributes.SDK = info.SDK
 	for _, p := range info.Parts {
 		put.Attributes.Parts = append(put.Attributes.Parts, p.Digest)
 	}
@@ -163,14 +164,14 @@ const (
 	KindScript  = "script"  // is a source archive
 )
 
-// changesDeclarations reports whether a script has the same bytes as the newest version, but declares
-// something else. This happens after an upgrade of windrowd, which contains the SDK, and if DAG files read variables.
+// changesDeclarations reports whether a script has the same bytes as the newest version, but has another SDK or
+// declares something else. This happens after an upgrade of windrowd, and if DAG files read variables.
 func (m *Module) changesDeclarations() bool {
 	if m.old.Digest != m.Info.Digest || m.Info.Kind != KindScript {
 		return false
 	}
 	declarations := func(x *wire.Module) ([]byte, error) {
-		list := []any{append([]wire.ModuleTask{}, x.Tasks...)}
+		list := []any{x.SDK, append([]wire.ModuleTask{}, x.Tasks...)}
 		if x.Import != nil {
 			list = append(list, namesOf(slices.Concat(x.Workflows, x.Schedules)), x.ImportErrors, x.Warnings, x.Import.Variables, x.Import.Connections)
 		}

@@ -18,7 +18,7 @@ func testLanguage(name string) (*language.Runtime, error) {
 	if err != nil || os.Getenv("WINDROW_TEST_OTHER_RUNTIME") == "" {
 		return l, err
 	}
-	return &language.Runtime{Digest: l.Digest + "-other", SDK: l.SDK, Wasm: func() ([]byte, error) {
+	return &language.Runtime{Digest: l.Digest + "-other", Files: l.Files, SDKDigest: l.SDKDigest, Wasm: func() ([]byte, error) {
 		wasm, err := l.Wasm()
 		const beforeSize = "\x08dylink.0\x01"
 		if at := bytes.LastIndex(wasm, []byte(beforeSize)); at >= 0 { // Python's system library gets more memory, which moves the heap

@@ -31,7 +31,7 @@ func (r *Router) Compile(ctx context.Context, m host.Module) error {
 	if m.Kind == host.KindCommand || r.Local.Serves(m.Namespace) {
 		return r.Local.Sandboxes.Compile(ctx, m)
 	}
-	_, err := r.forwardUpload(ctx, m.Namespace, &uploadRequest{Name: m.Name, Digest: m.Digest, Env: m.Env})
+	_, err := r.forwardUpload(ctx, m.Namespace, &uploadRequest{Name: m.Name, Digest: m.Digest, SDK: m.SDK, Env: m.Env})
 	return err
 }
 
@@ -40,7 +40,7 @@ func (r *Router) Describe(ctx context.Context, m host.Module) ([]byte, error) {
 	if r.Local.Serves(m.Namespace) {
 		return r.Local.Sandboxes.Describe(ctx, m)
 	}
-	out, err := r.forwardUpload(ctx, m.Namespace, &uploadRequest{Name: m.Name, Digest: m.Digest, Env: m.Env, Describe: true})
+	out, err := r.forwardUpload(ctx, m.Namespace, &uploadRequest{Name: m.Name, Digest: m.Digest, SDK: m.SDK, Env: m.Env, Describe: true})
 	return out.Manifest, err
 }
 
@@ -57,6 +57,9 @@ func (r *Router) forwardUpload(ctx context.Context, namespace string, u *uploadR
 	digests, err := r.Modules.Digests(ctx, u.Digest)
 	if err != nil {
 		return reply{}, err
+	}
+	if u.SDK != "" {
+		digests = append(digests, u.SDK)
 	}
 	return r.forward(ctx, &request{Namespace: namespace, Upload: u}, digests)
 }

@@ -104,7 +104,7 @@ func (r *Runner) perform(ctx context.Context, q *request) (out reply, err error)
 	if err != nil {
 		return out, err
 	}
-	m.Namespace, m.Name, m.Env = q.Namespace, q.Upload.Name, q.Upload.Env
+	m.Namespace, m.Name, m.SDK, m.Env = q.Namespace, q.Upload.Name, q.Upload.SDK, q.Upload.Env
 	if !q.Upload.Describe {
 		return out, r.Sandboxes.Compile(ctx, m)
 	}

@@ -33,9 +33,9 @@ type request struct {
 }
 
 type uploadRequest struct {
-	Name, Digest string
-	Env          *host.Environment
-	Describe     bool // otherwise the module is only compiled or imported
+	Name, Digest, SDK string
+	Env               *host.Environment
+	Describe          bool // otherwise the module is only compiled or imported
 }
 
 type reply struct {

@@ -82,6 +82,7 @@ type Assignment struct {
 	ID       queue.ID
 	Spec     *queue.Spec `codec:"-"` // shared between assignments: do not change it
 	Digest   string      // of the module
+	SDK      string      // digest of its SDK, if it is a script module
 	Attempt  uint32      // 1 for the first
 	Delivery uint32
 	Payload  []byte // an encoded queue.Payload

@@ -89,7 +89,7 @@ func withRelease(globals ...string) func(*Config) {
 			for _, name := range globals {
 				m.AddExport(name, wasm.KindGlobal, m.AddGlobal(wasm.Global{Type: wasm.I32, Value: wasm.Const(0)}))
 			}
-			return &languages.Runtime{Digest: "later", SDK: func() ([]byte, error) { return []byte("new "), nil },
+			return &languages.Runtime{Digest: "later", Files: func() ([]byte, error) { return []byte("new "), nil },
 				Wasm: func() ([]byte, error) { return m.Encode(), nil }}, errors.Join(readErr, err)
 		}
 	}
@@ -317,7 +317,7 @@ func TestLanguage_newSDKKeepsTheMachineCode(t *testing.T) {
 func TestLanguage_isRewrittenAlikeOnAllNodes(t *testing.T) {
 	h := newLanguageHost(t)
 	for _, name := range []string{"python", "javascript"} {
-		compiled, err := h.compiler.language(t.Context(), name)
+		compiled, err := h.compiler.language(t.Context(), name, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
+	languages "github.com/windrow-dev/windrow/runtime/language"
 	wasm "github.com/windrow-dev/windrow/runtime/module"
 )
 
@@ -44,8 +45,9 @@ type compiler struct {
 
 	mu        sync.Mutex
 	running   map[string]*compilation
-	languages map[string]*language // by directory
-	renewed   map[string]bool      // digests of the Wasm whose machine code this process has deleted
+	languages map[string]*language          // by directory
+	otherSDKs map[string]*languages.Runtime // by Module.SDK; at most one for each language and release
+	renewed   map[string]bool               // digests of the Wasm whose machine code this process has deleted
 	closed    bool
 }
 
@@ -91,6 +93,7 @@ func newCompiler(h *Host) *compiler {
 		running: map[string]*compilation{}, languages: map[string]*language{}, renewed: map[string]bool{}, key: newImageKey(),
 		cache: &diskCache{dir: h.cfg.CacheDir, max: h.cfg.CacheSize, uses: map[string]*directoryUse{}}, link: os.Link,
 		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
+		otherSDKs: map[string]*languages.Runtime{},
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
@@ -115,16 +118,16 @@ func isDigestName(s string) bool {
 
 // imageDirectory returns the directory for the image of a script module. Each
 // namespace has its own image, because the import may create secrets, such as
-// random keys. So has each environment.
+// random keys. So has each environment and SDK.
 func (c *compiler) imageDirectory(m *Module) (string, error) {
 	dir, err := c.directory(m.Digest)
-	if err != nil || m.Namespace == "" && m.Env == nil {
+	if err != nil || m.Namespace == "" && m.Env == nil && m.SDK == "" {
 		return dir, err
 	}
 	if key := c.keyFor(m); key != nil {
 		return filepath.Join(c.h.cfg.CacheDir, key.directory(m)), nil
 	}
-	sum := sha256.Sum256([]byte(m.Namespace + m.Env.identity()))
+	sum := sha256.Sum256([]byte(m.SDK + m.Namespace + m.Env.identity()))
 	return strings.TrimSuffix(dir, revision) + "." + hex.EncodeToString(sum[:16]) + revision, nil
 }
 

@@ -86,6 +86,8 @@ type Config struct {
 	// Language returns the language runtime with a name, such as "python". The
 	// default is that of package runtime/language.
 	Language func(name string) (*languages.Runtime, error)
+	// FetchSDK returns the blob that Module.SDK names. It is required if modules set that field.
+	FetchSDK func(ctx context.Context, digest string) ([]byte, error)
 	Logger   *slog.Logger
 	// ShareCode lets the hosts of tests share compiled code. Released programs never set it.
 	ShareCode ShareCode
@@ -110,7 +112,9 @@ type Module struct {
 	// Language is the name of the language runtime of a script module, whose Path
 	// is a source archive.
 	Language string
-	Name     string // name of the program, which the guest receives as its first argument
+	// SDK is the digest of the SDK with which a script module was uploaded. Empty means that of this program.
+	SDK  string
+	Name string // name of the program, which the guest receives as its first argument
 	// Reusable reports whether resetting the memory makes an instance of a
 	// reactor new. This is true if module.Info.Mutates is empty.
 	Reusable bool
@@ -147,7 +151,7 @@ func (m *Module) keyWithCode(code string) sandboxKey {
 
 // contentKey identifies everything from which the compiled code and the image of a module are made.
 func (m *Module) contentKey() string {
-	return m.Kind + ":" + m.Digest + ":" + m.Namespace + m.Env.identity()
+	return m.Kind + ":" + m.Digest + m.SDK + ":" + m.Namespace + m.Env.identity()
 }
 
 // Kinds of modules.

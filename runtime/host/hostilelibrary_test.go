@@ -72,7 +72,7 @@ func TestLibraries_hostileOnesHarmOnlyTheirModule(t *testing.T) {
 	h := newLanguageHost(t)
 	neighbour := withLibraries(t, nil)
 	neighbour.Namespace = "neighbour"
-	runtime, err := h.compiler.language(t.Context(), "python")
+	runtime, err := h.compiler.language(t.Context(), "python", "")
 	if err = errors.Join(err, h.Compile(t.Context(), neighbour)); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestLibraries_hostileOnesHarmOnlyTheirModule(t *testing.T) {
 			}
 		})
 	}
-	if now, err := h.compiler.language(t.Context(), "python"); err != nil || now != runtime {
+	if now, err := h.compiler.language(t.Context(), "python", ""); err != nil || now != runtime {
 		t.Errorf("the runtime was compiled again: %v", err)
 	}
 }

@@ -28,15 +28,41 @@ type language struct {
 // PrepareLanguage compiles a language runtime, unless this node has done so before.
 // Otherwise, the first module in this language would wait for it.
 func (h *Host) PrepareLanguage(ctx context.Context, name string) error {
-	_, err := h.compiler.language(ctx, name)
+	_, err := h.compiler.language(ctx, name, "")
 	return err
 }
 
-// language returns a language runtime, and compiles it first if needed.
-func (c *compiler) language(ctx context.Context, name string) (*language, error) {
-	l, err := c.h.cfg.Language(name)
+// runtime returns this node's interpreter for a language, with the SDK that Module.SDK describes.
+func (c *compiler) runtime(ctx context.Context, name, sdk string) (*languages.Runtime, error) {
+	own, err := c.h.cfg.Language(name)
 	if err != nil {
 		return nil, refusal(err.Error())
+	}
+	if sdk == "" || sdk == own.SDKDigest {
+		return own, nil
+	}
+	c.mu.Lock()
+	other := c.otherSDKs[sdk]
+	c.mu.Unlock()
+	if other != nil {
+		return other, nil
+	}
+	archive, err := c.h.cfg.FetchSDK(ctx, sdk)
+	if err != nil {
+		return nil, fmt.Errorf("fetch the SDK of the module: %w", err)
+	}
+	other = own.WithSDK(archive)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.otherSDKs[sdk] = other
+	return other, nil
+}
+
+// language returns a language runtime, and compiles it first if needed. Runtimes with different SDKs share their machine code.
+func (c *compiler) language(ctx context.Context, name, sdk string) (*language, error) {
+	l, err := c.runtime(ctx, name, sdk)
+	if err != nil {
+		return nil, err
 	}
 	dir, err := c.directory(l.Digest)
 	if err != nil {
@@ -158,7 +184,7 @@ func (c *compiler) buildBase(l *languages.Runtime, code, dir string) error {
 		return err
 	}
 	defer initial.close()
-	files, err := l.SDK()
+	files, err := l.Files()
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 // starts, so the seed is a part of the base image. Whoever knows it can choose keys that make the
 // dictionaries of others slow. So with Config.OwnBases, only the default namespace has the node's image.
 func (c *compiler) languageFor(ctx context.Context, m *Module, held *lease) (*language, error) {
-	shared, err := c.language(ctx, m.Language)
+	shared, err := c.language(ctx, m.Language, m.SDK)
 	if err != nil || !c.h.cfg.OwnBases || m.Namespace == queue.DefaultNamespace {
 		return shared, err
 	}
@@ -30,7 +30,7 @@ func (c *compiler) languageFor(ctx context.Context, m *Module, held *lease) (*la
 		if c.openOwnBase(shared, dir) != nil {
 			return nil
 		}
-		return c.createOwnBase(m.Language, shared, dir)
+		return c.createOwnBase(m, shared, dir)
 	})
 	if errors.Is(err, errStaleCode) {
 		c.forgetLanguage(shared)
@@ -64,8 +64,8 @@ func (c *compiler) openOwnBase(shared *language, dir string) *language {
 }
 
 // createOwnBase creates a base image in a directory.
-func (c *compiler) createOwnBase(name string, shared *language, dir string) error {
-	l, err := c.h.cfg.Language(name)
+func (c *compiler) createOwnBase(m *Module, shared *language, dir string) error {
+	l, err := c.runtime(c.ctx, m.Language, m.SDK)
 	if err = errors.Join(err, c.h.cfg.CheckDisk()); err != nil {
 		return err
 	}

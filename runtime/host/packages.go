@@ -87,7 +87,7 @@ func (c *compiler) packagesDirectory(m *Module, s *splitter, key string) (string
 	if s.ownSize >= leastPackages { // other modules must not find its files in their memory
 		key += "\n" + m.Name
 	}
-	return c.imageDirectory(&Module{Digest: fmt.Sprintf("%x", sha256.Sum256([]byte(key))), Namespace: m.Namespace})
+	return c.imageDirectory(&Module{Digest: fmt.Sprintf("%x", sha256.Sum256([]byte(key))), Namespace: m.Namespace, SDK: m.SDK})
 }
 
 // openPackages opens the image of some packages, or returns nil.

@@ -30,7 +30,7 @@ func TestPythonPackages_areCompiledOnce(t *testing.T) {
 		}
 		return len(images)
 	}
-	if _, err := h.compiler.language(t.Context(), "python"); err != nil { // its image must not count
+	if _, err := h.compiler.language(t.Context(), "python", ""); err != nil { // its image must not count
 		t.Fatal(err)
 	}
 	created := []int{count()}

@@ -26,7 +26,7 @@ func withScripts(c *Config) {
 		return &languages.Runtime{
 			Digest: "language",
 			Wasm:   func() ([]byte, error) { return os.ReadFile("testdata/language.wasm") },
-			SDK:    func() ([]byte, error) { return []byte("sdk "), nil },
+			Files:  func() ([]byte, error) { return []byte("sdk "), nil },
 		}, nil
 	}
 }

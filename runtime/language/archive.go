@@ -3,9 +3,13 @@ package language
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // folder is a file system with its place in an archive.
@@ -29,6 +33,24 @@ func archive(folders ...folder) ([]byte, error) {
 	}
 	err := w.Close()
 	return b.Bytes(), err
+}
+
+// packSDK returns the files of an SDK in the form of Runtime.SDK.
+func packSDK(files fs.FS) ([]byte, error) {
+	plain, err := archive(folder{files, "sdk"})
+	if err != nil {
+		return nil, err
+	}
+	var b bytes.Buffer
+	z := gzip.NewWriter(&b)
+	_, err = z.Write(plain)
+	err = errors.Join(err, z.Close())
+	return b.Bytes(), err
+}
+
+// joinArchives returns a tar archive with the files of two others.
+func joinArchives(first, second []byte) []byte {
+	return slices.Concat(first[:max(0, len(first)-archiveEnd)], second)
 }
 
 func addFolder(w *tar.Writer, files fs.FS, at string) error {

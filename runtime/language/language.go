@@ -2,7 +2,7 @@
 // each with the SDK that its scripts import. It does not run them.
 //
 // A host needs three steps to run scripts of a language: compile Runtime.Wasm once,
-// pass Runtime.SDK to the first windrow_load, and the user's files to the second.
+// pass Runtime.Files to the first windrow_load, and the user's files to the second.
 package language
 
 import (
@@ -35,8 +35,38 @@ type Runtime struct {
 	Digest string
 	// Wasm returns the interpreter: a module, or a pair of a core and its system library (frame.BeginPair).
 	Wasm func() ([]byte, error)
-	// SDK returns a tar archive with the SDK's files below sdk/, and the interpreter's own files.
-	SDK func() ([]byte, error)
+	// Files returns a tar archive with the SDK's files below sdk/, and the interpreter's own files.
+	Files func() ([]byte, error)
+	// SDK is the SDK alone, as a tar archive in gzip. A cluster stores it with each module, so that an
+	// upgrade cannot change how an accepted module is checked, imported or called.
+	SDK []byte
+	// SDKDigest is the digest of SDK as a blob.
+	SDKDigest string
+	// WithSDK returns the same interpreter with the SDK of another release.
+	WithSDK func(sdk []byte) *Runtime
+}
+
+// interpreter is the part of a runtime that always comes from the node, so that its security fixes apply to all modules.
+// It must keep working with the SDKs of earlier releases.
+type interpreter struct {
+	digest string
+	wasm   func() ([]byte, error)
+	files  func() ([]byte, error) // a tar archive
+}
+
+func (in interpreter) withSDK(sdk []byte) *Runtime {
+	return &Runtime{
+		Digest: digest([]byte(in.digest), sdk), Wasm: in.wasm,
+		SDK: sdk, SDKDigest: fmt.Sprintf("sha256:%x", sha256.Sum256(sdk)), WithSDK: in.withSDK,
+		Files: func() ([]byte, error) {
+			first, err := gunzip(sdk)
+			if err != nil {
+				return nil, fmt.Errorf("unpack the SDK: %w", err)
+			}
+			rest, err := in.files()
+			return joinArchives(first, rest), err
+		},
+	}
 }
 
 // Names returns the names of all language runtimes, sorted.
@@ -78,14 +108,14 @@ var (
 )
 
 func javascriptRuntime() (*Runtime, error) {
-	sdk, err := archive(folder{javascript.Files, "sdk"})
+	sdk, err := packSDK(javascript.Files)
 	if err != nil {
 		return nil, err
 	}
-	return &Runtime{
-		Digest: digest(javascriptWasm, javascriptWaits, sdk),
-		SDK:    func() ([]byte, error) { return sdk, nil },
-		Wasm: func() ([]byte, error) {
+	return interpreter{
+		digest: digest(javascriptWasm, javascriptWaits),
+		files:  func() ([]byte, error) { return archive() },
+		wasm: func() ([]byte, error) {
 			d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
 			if err != nil {
 				return nil, err
@@ -94,7 +124,7 @@ func javascriptRuntime() (*Runtime, error) {
 			wasm, err := d.DecodeAll(javascriptWasm, nil)
 			return unwind.AppendList(wasm, javascriptWaits), err
 		},
-	}, nil
+	}.withSDK(sdk), nil
 }
 
 // pythonFiles has the interpreter in core/dist if make has fetched it.
@@ -113,21 +143,25 @@ func pythonRuntime() (*Runtime, error) {
 	system, _ := pythonFiles.ReadFile("python/system.so") // these three are embedded by their names
 	lib, _ := fs.Sub(pythonFiles, "python/lib")
 	etc, _ := fs.Sub(pythonFiles, "python/etc")
-	own, err := archive(folder{lib, "lib"}, folder{etc, "etc"}, folder{python.Files, "sdk"})
+	own, err := archive(folder{lib, "lib"}, folder{etc, "etc"})
 	if err != nil {
 		return nil, err
 	}
-	return &Runtime{
-		Digest: digest(core, library, system, pythonWaits, own),
-		Wasm: func() ([]byte, error) {
+	sdk, err := packSDK(python.Files)
+	if err != nil {
+		return nil, err
+	}
+	return interpreter{
+		digest: digest(core, library, system, pythonWaits, own),
+		wasm: func() ([]byte, error) {
 			wasm, err := gunzip(core)
 			return unwind.AppendList(append(frame.BeginPair(wasm), system...), pythonWaits), err
 		},
-		SDK: func() ([]byte, error) {
+		files: func() ([]byte, error) {
 			standard, err := gunzip(library)
-			return append(own[:len(own)-archiveEnd:len(own)-archiveEnd], standard...), err
+			return joinArchives(own, standard), err
 		},
-	}, nil
+	}.withSDK(sdk), nil
 }
 
 func gunzip(b []byte) ([]byte, error) {

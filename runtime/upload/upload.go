@@ -3,6 +3,7 @@
 package upload
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -17,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
 	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -60,20 +62,31 @@ func (e *InvalidError) Error() string { return e.Err.Error() }
 // Unwrap returns the reason.
 func (e *InvalidError) Unwrap() error { return e.Err }
 
+// Request describes an upload.
+type Request struct {
+	Namespace, Name string
+	MediaType       string
+	Body            io.Reader
+	Owner           Owner
+	// SDK is set for a rollback: a script module then gets this stored SDK instead of the current one.
+	SDK string
+}
+
 // Receive reads a module to its end, validates, stores and compiles it for a namespace.
 // The result lacks name, version and time. If the module is not valid, the error is an *InvalidError.
 // If it lacks parts, the error is a *MissingError.
 //
 // The module is validated before it is stored, because some modules would take the
-// compiler too much time or memory. If body is an io.Closer, Receive closes it as soon
+// compiler too much time or memory. If the body is an io.Closer, Receive closes it as soon
 // as the module is no longer in memory.
-func (r *Receiver) Receive(ctx context.Context, namespace, name, mediaType string, body io.Reader, owner Owner) (wire.Module, error) {
-	b, err := io.ReadAll(body)
+func (r *Receiver) Receive(ctx context.Context, req Request) (wire.Module, error) {
+	namespace, name := req.Namespace, req.Name
+	b, err := io.ReadAll(req.Body)
 	if err != nil {
 		return wire.Module{}, err
 	}
-	if mediaType == wire.TypePython || mediaType == wire.TypeJavaScript {
-		if b, err = packFile(name, mediaType, b); err != nil {
+	if req.MediaType == wire.TypePython || req.MediaType == wire.TypeJavaScript {
+		if b, err = packFile(name, req.MediaType, b); err != nil {
 			return wire.Module{}, &InvalidError{err}
 		}
 	}
@@ -86,7 +99,7 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name, mediaType strin
 	if err != nil {
 		return wire.Module{}, &InvalidError{err}
 	}
-	if err := r.complete(ctx, namespace, a, owner); err != nil {
+	if err := r.complete(ctx, namespace, a, req.Owner); err != nil {
 		return wire.Module{}, err
 	}
 	var secrets *redact.Exact
@@ -108,17 +121,28 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name, mediaType strin
 		out.Import.ID = rand.Text()
 		m.Env = m.Env.WithImport(out.Import.ID, settings)
 	}
-	if out.Digest, err = r.store(ctx, a, owner); err != nil {
+	if out.Digest, err = r.store(ctx, a, req.Owner); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
 	out.Size, a.Pieces = a.Size(), source.Pieces{} // the import can take minutes, and needs only the files
-	if c, ok := body.(io.Closer); ok {
+	if c, ok := req.Body.(io.Closer); ok {
 		_ = c.Close() // it was only read
 	}
-	m.Namespace, m.Name, m.Digest = namespace, name, out.Digest
+	out.SDK = req.SDK
+	if m.Kind == host.KindScript && out.SDK == "" {
+		if out.SDK, err = storeSDK(ctx, r.Blobs, m.Language); err != nil {
+			return wire.Module{}, err
+		}
+	}
+	m.Namespace, m.Name, m.Digest, m.SDK = namespace, name, out.Digest, out.SDK
 	if err := locate(ctx, r.Blobs, &m, out.Parts); err != nil {
 		return wire.Module{}, fmt.Errorf("store the module: %w", err)
 	}
+	return r.describe(ctx, m, out, secrets)
+}
+
+// describe compiles a stored module, and adds the content of its manifest to out.
+func (r *Receiver) describe(ctx context.Context, m host.Module, out wire.Module, secrets *redact.Exact) (wire.Module, error) {
 	if err := r.Host.Compile(ctx, m); err != nil {
 		return wire.Module{}, hostError(err, secrets)
 	}
@@ -136,10 +160,22 @@ func (r *Receiver) Receive(ctx context.Context, namespace, name, mediaType strin
 	if secrets.Contains(manifest) {
 		return wire.Module{}, &InvalidError{errSecretInManifest}
 	}
-	if err := ReadManifest(manifest, name, &out); err != nil {
+	if err := ReadManifest(manifest, m.Name, &out); err != nil {
 		return wire.Module{}, &InvalidError{err}
 	}
 	return out, nil
+}
+
+// storeSDK stores this program's SDK for a language as a blob, and returns its digest.
+func storeSDK(ctx context.Context, blobs Blobs, name string) (string, error) {
+	l, err := language.Get(name)
+	if err != nil {
+		return "", &InvalidError{err}
+	}
+	if _, _, err := blobs.Put(ctx, bytes.NewReader(l.SDK), l.SDKDigest); err != nil {
+		return "", fmt.Errorf("store the SDK: %w", err)
+	}
+	return l.SDKDigest, nil
 }
 
 // errSecretInManifest refuses a module that would publish a secret of its environment.

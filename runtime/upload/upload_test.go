@@ -58,7 +58,7 @@ func TestReceiver_checksManifests(t *testing.T) {
 		`[]`: "manifest",
 	} {
 		r := &Receiver{Blobs: node{}, Host: node{manifest}, Limits: module.Defaults()}
-		m, err := r.Receive(t.Context(), "shop", "etl", wire.TypeWasm, strings.NewReader(reactor), owner{})
+		m, err := r.Receive(t.Context(), Request{Namespace: "shop", Name: "etl", MediaType: wire.TypeWasm, Body: strings.NewReader(reactor), Owner: owner{}})
 		var invalid *InvalidError
 		switch {
 		case want == "" && (err != nil || len(m.Tasks) != 2 || len(m.Workflows) != 1 || m.Digest == ""):
@@ -76,7 +76,7 @@ func (fullNode) Compile(context.Context, host.Module) error { return syscall.ENO
 
 func TestReceiver_doesNotBlameTheModuleForTheNode(t *testing.T) {
 	r := &Receiver{Blobs: node{}, Host: fullNode{}, Limits: module.Defaults()}
-	_, err := r.Receive(t.Context(), "shop", "etl", wire.TypeWasm, strings.NewReader(reactor), owner{})
+	_, err := r.Receive(t.Context(), Request{Namespace: "shop", Name: "etl", MediaType: wire.TypeWasm, Body: strings.NewReader(reactor), Owner: owner{}})
 	var invalid *InvalidError
 	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &invalid) {
 		t.Errorf("got %T: %v", err, err)
@@ -87,7 +87,8 @@ func TestReceiver_doesNotBlameTheModuleForTheNode(t *testing.T) {
 type scriptNode struct{ node }
 
 func (scriptNode) Compile(_ context.Context, m host.Module) error {
-	if !reflect.DeepEqual(m, host.Module{Digest: "sha256:00", Path: "file", Kind: host.KindScript, Language: "python", Name: "job", Namespace: "shop"}) {
+	want := host.Module{Digest: "sha256:00", Path: "file", Kind: host.KindScript, Language: "javascript", SDK: m.SDK, Name: "job", Namespace: "shop"}
+	if m.SDK == "" || !reflect.DeepEqual(m, want) {
 		return fmt.Errorf("unexpected module %+v", m)
 	}
 	return nil
@@ -95,17 +96,17 @@ func (scriptNode) Compile(_ context.Context, m host.Module) error {
 
 func TestReceiver_acceptsSourceArchives(t *testing.T) {
 	var b bytes.Buffer
-	if err := source.Write(&b, source.Manifest{Language: "python", Entry: "job"}, nil); err != nil {
+	if err := source.Write(&b, source.Manifest{Language: "javascript", Entry: "job"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	r := &Receiver{Blobs: node{}, Host: scriptNode{node{`{"abi":1,"tasks":[{"name":"price"}]}`}}, Limits: module.Defaults()}
-	m, err := r.Receive(t.Context(), "shop", "job", wire.TypeGzip, bytes.NewReader(b.Bytes()), owner{})
-	if err != nil || m.Kind != "script" || m.Language != "python" || len(m.Tasks) != 1 {
+	m, err := r.Receive(t.Context(), Request{Namespace: "shop", Name: "job", MediaType: wire.TypeGzip, Body: bytes.NewReader(b.Bytes()), Owner: owner{}})
+	if err != nil || m.Kind != "script" || m.Language != "javascript" || m.SDK == "" || len(m.Tasks) != 1 {
 		t.Errorf("got %+v, %v", m, err)
 	}
 	r.Blobs = nil // a wrong archive is not stored
 	var invalid *InvalidError
-	if _, err := r.Receive(t.Context(), "shop", "job", wire.TypeGzip, bytes.NewReader(b.Bytes()[:b.Len()/2]), owner{}); !errors.As(err, &invalid) {
+	if _, err := r.Receive(t.Context(), Request{Namespace: "shop", Name: "job", MediaType: wire.TypeGzip, Body: bytes.NewReader(b.Bytes()[:b.Len()/2]), Owner: owner{}}); !errors.As(err, &invalid) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -127,7 +128,7 @@ func TestReceiver_checksThePartsOfAnArchive(t *testing.T) {
 	}{"both a file and a folder": {write([]string{"a"}, []string{"a/b"}), 0}, "is larger than": {write([]string{"c"}), 1000}} {
 		r := &Receiver{Blobs: node{}, Host: node{}, Limits: module.Limits{ModuleBytes: c.limit}}
 		stored := owner{}
-		if _, err := r.Receive(t.Context(), "shop", "etl", wire.TypeGzip, bytes.NewReader(c.archive), stored); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
+		if _, err := r.Receive(t.Context(), Request{Namespace: "shop", Name: "etl", MediaType: wire.TypeGzip, Body: bytes.NewReader(c.archive), Owner: stored}); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -40,6 +40,9 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 		return nil, err
 	}
 	m.Namespace, m.Name, m.Version = s.Namespace, s.Module, s.Version
+	if m.Kind == host.KindScript {
+		m.SDK = a.SDK
+	}
 	_, isShell := builtin.Program(s)
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, BegunBy: p.BegunBy, Number: int(a.Attempt), Args: argv, Input: input,

@@ -45,6 +45,9 @@ type Module struct {
 	// OptionalHosts lists the hosts that the module's tasks can do without. Trying
 	// one without a connection is an ordinary error, and does not fail the attempt.
 	OptionalHosts []string `json:"optional_hosts,omitempty"`
+	// SDK is the digest of the Python or JavaScript SDK that a script module runs with. A version keeps the
+	// SDK that has accepted it, also after an upgrade of the cluster. Uploading the module again gives it the current one.
+	SDK string `json:"sdk,omitempty"`
 	// Parts lists the installed packages at the end of a source archive. The cluster
 	// stores each one once. Lists of modules omit it.
 	Parts []Blob `json:"parts,omitempty"`
