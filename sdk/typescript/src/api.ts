@@ -914,6 +914,8 @@ export interface Module {
   network?: string[];
   /** `optional_hosts` lists the hosts that the module's tasks can do without. Trying one without a connection is an ordinary error, and does not fail the attempt. */
   optional_hosts?: string[];
+  /** `sdk` is the digest of the Python or JavaScript `sdk` that a script module runs with. A version keeps the `sdk` that has accepted it, also after an upgrade of the cluster. Uploading the module again gives it the current one. */
+  sdk?: string;
   /** `parts` lists the installed packages at the end of a source archive. The cluster stores each one once. Lists of modules omit it. */
   parts?: Blob[];
   /** `in_use_by` counts the references of unfinished tasks and runs to this version. A run can have several. */

@@ -52,7 +52,7 @@ func TestConnections_refusalsCannotBeCaught(t *testing.T) {
 		"api":       fmt.Sprintf(`{"base_url": %q}`, api.URL+"/v1"),
 		"untrusted": fmt.Sprintf(`{"base_url": %q}`, untrusted.URL),
 	})
-	if _, err := source.Push(t, c, "careless", "job.py", map[string]string{
+	if _, err := source.Push(t, c, "careless", ".", map[string]string{
 		"job.py":           carelessDrivers,
 		"requirements.txt": "psycopg2\npymysql\nredis\n",
 		"pyproject.toml":   "[tool.windrow]\noptional-hosts = ['spare']\n",

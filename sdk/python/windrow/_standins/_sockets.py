@@ -51,7 +51,9 @@ def _checked_create(self: socket.socket, family: int = -1, type: int = -1, proto
 
 def bind(self: socket.socket, address: Any) -> None:
     if sys._getframe(1).f_code.co_name != "_has_ipv6":  # urllib3's probe
-        _refusal.report("package", "socket", "a task cannot listen on a port, or choose the address that it connects from")
+        _refusal.report(
+            "package", "socket", "a task cannot listen on a port, or choose the address that it connects from"
+        )
     _socket.socket.bind(self, address)
 
 
