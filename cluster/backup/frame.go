@@ -10,7 +10,7 @@ import (
 
 const (
 	formatName = "windrow-backup "
-	magic      = formatName + "2\n"
+	magic      = formatName + "3\n"
 )
 
 // The kinds of frames.

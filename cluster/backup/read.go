@@ -51,7 +51,7 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if _, err := io.ReadFull(b.r, head); err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, err
 	}
-	if string(head) == formatName+"1\n" {
+	if string(head) == formatName+"1\n" || string(head) == formatName+"2\n" {
 		return nil, fmt.Errorf("%w: it has the format of a development build, and only that build can restore it", ErrDamaged)
 	}
 	if string(head) != magic {

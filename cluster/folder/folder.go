@@ -40,7 +40,8 @@ type identity struct {
 }
 
 // format is the version of the layout of a data directory. It changes only if a program would misread the files of another one.
-const format = 1
+// Format 1 belongs to the development builds before version 0.1.0.
+const format = 2
 
 // DamagedAdvice tells the operator what to do about damaged files.
 const DamagedAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
@@ -64,6 +65,9 @@ func Open(dir, nodeID string) (*Folder, error) {
 	if nodeID != "" && !ValidNodeID(nodeID) {
 		return nil, fmt.Errorf("invalid node id %q: use up to 63 letters, digits, '-', '_' and '.'", nodeID)
 	}
+	if err := checkFormat(dir); err != nil { // before the lock, which writes to the directory
+		return nil, err
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
 	}
@@ -76,6 +80,22 @@ func Open(dir, nodeID string) (*Folder, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
+}
+
+// checkFormat refuses a data directory that this program would misread. It leaves a missing or unreadable identity to identify.
+func checkFormat(dir string) error {
+	var id identity
+	text, _ := os.ReadFile(filepath.Join(dir, identityName))
+	isReadable := json.Unmarshal(text, &id) == nil
+	switch {
+	case !isReadable, id.Format == format:
+		return nil
+	case id.Format == 1:
+		return fmt.Errorf("data directory %s was written by a development build before version 0.1.0, and cannot be upgraded: "+
+			"run that build, or use an empty data directory. Nothing was changed", dir)
+	}
+	return fmt.Errorf("data directory %s has format %d, but this program reads format %d: "+
+		"run the program that wrote it, or use an empty data directory. Otherwise %s is damaged", dir, id.Format, format, identityName)
 }
 
 // lockFolder takes the folder's lock. The operating system releases it when the
@@ -146,10 +166,6 @@ func (f *Folder) identify(want string) error {
 	}
 	if err := json.Unmarshal(b, &f.id); err != nil {
 		return fmt.Errorf("read node identity %s: %w: it is damaged. %s", f.Path(identityName), err, DamagedAdvice)
-	}
-	if f.id.Format != format {
-		return fmt.Errorf("data directory %s has format %d, but this program reads format %d: "+
-			"run the program that wrote it, or use an empty data directory. Otherwise %s is damaged", f.dir, f.id.Format, format, identityName)
 	}
 	if want != "" && want != f.id.NodeID {
 		return fmt.Errorf("data directory %s belongs to node %q, not %q", f.dir, f.id.NodeID, want)

@@ -118,7 +118,7 @@ func TestClose_releasesALockThatAChildHasInherited(t *testing.T) {
 }
 
 func TestOpen_refusesOtherFormats(t *testing.T) {
-	for _, text := range []string{`{"node_id": "a"}`, `{"node_id": "a", "format": 2}`} {
+	for _, text := range []string{`{"node_id": "a"}`, `{"node_id": "a", "format": 3}`} {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, identityName), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -126,5 +126,18 @@ func TestOpen_refusesOtherFormats(t *testing.T) {
 		if _, err := Open(dir, ""); err == nil || !strings.Contains(err.Error(), "run the program that wrote it") {
 			t.Errorf("%s: %v", text, err)
 		}
+	}
+}
+
+func TestOpen_leavesDataOfDevelopmentBuildsUntouched(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, identityName), []byte(`{"node_id": "a", "format": 1}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(dir, ""); err == nil || !strings.Contains(err.Error(), "before version 0.1.0") {
+		t.Errorf("got %v", err)
+	}
+	if entries, _ := os.ReadDir(dir); len(entries) != 1 {
+		t.Errorf("the directory now contains %v", entries)
 	}
 }

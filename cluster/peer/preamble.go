@@ -19,7 +19,7 @@ const (
 // first version is used. Without TLS, both ends prove the peer secret with the
 // second one.
 const (
-	protocol       = 3
+	protocol       = 4
 	protocolSecret = 4
 )
 

@@ -11,7 +11,7 @@ import (
 )
 
 // protocol is the version of the protocol. A hello and its answer contain it.
-const protocol = 4
+const protocol = 5
 
 // ErrProtocol reports an invalid message from the other side.
 var ErrProtocol = errors.New("damaged message on a worker connection")
