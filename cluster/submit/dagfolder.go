@@ -13,6 +13,7 @@ import (
 // keepLastGood keeps the workflows or schedules whose files are broken now. Their calls name the last version of
 // the module that has defined them.
 func (m *Module) keepLastGood(ctx context.Context, in scope, kind *definitionKind) error {
+	in.wasAccepted = true
 	for _, x := range kind.old {
 		i := slices.IndexFunc(m.Info.ImportErrors, func(e wire.ImportError) bool { return e.Workflow == x.Name || e.Workflow == "" && e.File == x.File })
 		d, exists := m.submitter.cluster.Document(kind.name, m.namespace, x.Name, 0)

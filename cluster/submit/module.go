@@ -131,7 +131,7 @@ type definitionKind struct {
 
 // addDefinitions checks the workflows and schedules of a manifest. In a DAG folder, a refused one becomes an import error.
 func (m *Module) addDefinitions(ctx context.Context, declared *wire.Module) error {
-	in := scope{namespace: m.namespace, upload: m, inherited: &inheritance{}}
+	in := scope{namespace: m.namespace, upload: m, inherited: &inheritance{}, wasAccepted: declared.RollbackOf != 0}
 	m.Info.Workflows, m.Info.Schedules, m.Info.ImportErrors = []wire.ModuleWorkflow{}, nil, slices.Clone(declared.ImportErrors)
 	for _, kind := range []definitionKind{
 		{command.KindWorkflow, declared.Workflows, m.old.Workflows, &m.Info.Workflows, m.addWorkflow},

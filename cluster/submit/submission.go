@@ -24,6 +24,8 @@ type scope struct {
 	// upload is a module that is being uploaded, with its workflows. They are found
 	// before those in the cluster. It is nil outside of uploads.
 	upload *Module
+	// wasAccepted is set if the definitions have been stored before, perhaps by a release with fewer checks.
+	wasAccepted bool
 	// once is set if the calls run once, so that clients can choose the ids of their tasks.
 	once bool
 	// versions has the modules of the run that makes the calls. They come before the newest.

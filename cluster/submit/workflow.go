@@ -44,8 +44,8 @@ func (s *Submitter) Workflow(ctx context.Context, namespace, name string, text [
 func (s *Submitter) workflow(ctx context.Context, in scope, name string, text []byte, d *wire.WorkflowDefinition) (*Workflow, error) {
 	w := &Workflow{Name: name, graph: s.newRun(in)}
 	nodes, err := definition.Compile(ctx, d)
-	if err == nil && (in.upload == nil || in.upload.Info.RollbackOf == 0) { // a stored version can be older than this check
-		err = definition.CheckApprovals(nodes)
+	if err == nil && !in.wasAccepted {
+		err = definition.Lint(d, nodes)
 	}
 	if err != nil {
 		return nil, err

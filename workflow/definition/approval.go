@@ -62,8 +62,8 @@ func approvalConditions(nodes []Node) map[string]string {
 	return conditions
 }
 
-// CheckApprovals refuses a node whose trigger rule leaves open whether it is meant to run after a rejection.
-func CheckApprovals(nodes []Node) error {
+// checkApprovals refuses a node whose trigger rule leaves open whether it is meant to run after a rejection.
+func checkApprovals(nodes []Node) error {
 	unambiguous := []workflow.Rule{workflow.AllSuccess, workflow.AllDone, workflow.Always, workflow.OneFailed, workflow.AllFailed, workflow.AllSkipped}
 	for n, approval := range ignoringRejections(nodes) {
 		if !slices.Contains(unambiguous, n.Rule) {

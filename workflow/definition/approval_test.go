@@ -35,7 +35,7 @@ func TestCompile_stopsStepsThatIgnoreARejection(t *testing.T) {
 			t.Fatal(fields, err)
 		}
 		got := ""
-		if definition.CheckApprovals(nodes) != nil {
+		if definition.Lint(&d, nodes) != nil {
 			got = "refused"
 		} else if slices.ContainsFunc(nodes, func(n definition.Node) bool {
 			return n.Rules != nil && n.Rules.Approved != ""

@@ -53,9 +53,6 @@ func compile(ctx context.Context, d *wire.WorkflowDefinition, approved map[strin
 	if err := c.groups(); err != nil {
 		return nil, err
 	}
-	if err := checkParamsSchema(d.Params); err != nil {
-		return nil, err
-	}
 	c.params()
 	order := dag.Definition{Nodes: make([]dag.Node, len(d.Tasks)), Priority: priorities[d.PriorityRule]}
 	for i := range d.Tasks {

@@ -155,7 +155,11 @@ func TestFaults(t *testing.T) {
 		if err := json.Unmarshal([]byte(body), &d); err != nil {
 			t.Fatalf("%s: %v", body, err)
 		}
-		if _, err := Compile(t.Context(), &d); err == nil || !strings.HasPrefix(err.Error(), want) {
+		nodes, err := Compile(t.Context(), &d)
+		if err == nil {
+			err = Lint(&d, nodes)
+		}
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s\n got %v\nwant %s…", body, err, want)
 		}
 	}
