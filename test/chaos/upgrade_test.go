@@ -29,6 +29,27 @@ func TestUpgrade(t *testing.T) {
 	p := releaseAndNext(t)
 	t.Run("mixed", func(t *testing.T) { mixedCluster(t, p) })
 	t.Run("rolling", func(t *testing.T) { rollingUpgrade(t, p, 20_000) })
+	t.Run("accepted", func(t *testing.T) { acceptedWorkSurvives(t, p) })
+}
+
+// acceptedWorkSurvives upgrades a node with stored modules, schedules and waiting functions.
+func acceptedWorkSurvives(t *testing.T, p programs) {
+	n := testnode.New(t, "--secrets-key-file", testnode.SecretsKey(t))
+	n.Program = p.old
+	n.Start()
+	work := acceptedWork{t, n.Client()}
+	work.create()
+	work.startWaiting("py")
+	n.Stop()
+	n.Program = p.next
+	n.Start()
+	for module, want := range p.refusals {
+		if err := work.push(module, 3); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("a new upload of %s: got %v, want %q", module, err, want)
+		}
+	}
+	work.finishWaiting("py")
+	work.verify()
 }
 
 // mixedCluster sends every kind of request to two old servers and a new one, with each kind as the leader.

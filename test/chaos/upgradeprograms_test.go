@@ -17,6 +17,8 @@ type programs struct {
 	old, next string
 	// features lists queues whose purge needs the next version of the state machine.
 	features []string
+	// refusals has the errors with which next refuses new uploads of the modules in testdata/accepted, by module.
+	refusals map[string]string
 }
 
 // releaseAndNext builds the release that testdata/release-commit names, and this checkout.
@@ -34,6 +36,7 @@ func releaseAndNext(t *testing.T) programs {
 	}
 	p.next = testnode.Build(t, checkout.Root(t), "-tags", "testhooks", "-overlay", inventNextVersion(t))
 	p.features = []string{"new-command", "new-field"}
+	p.refusals = map[string]string{"py": "a new check of the SDK", "js": "a new check of the server"}
 	return p
 }
 
@@ -56,6 +59,7 @@ func buildCommit(t *testing.T, commit string) string {
 
 // inventNextVersion returns an overlay that adds a command and a field, as CONTRIBUTING.md describes it.
 // Purging the queue new-command proposes the first, and purging the queue new-field sets the second.
+// It also adds two checks, which the modules in testdata/accepted fail.
 func inventNextVersion(t *testing.T) string {
 	t.Helper()
 	o := testnode.NewOverlay(t)
@@ -84,6 +88,15 @@ func (*Submit) isCommand()`)
 		}
 	}
 	_, index, err := req.Propose(&command.Purge{Invented: req.Name == "new-field", `)
+
+	const load = "    folder = _user_module.folder_of(entry, folder)\n"
+	o.Replace("sdk/python/windrow/_entry.py", load, `    if entry == "accepted":
+        raise DefinitionError("a new check of the SDK")
+`+load)
+	o.Replace("workflow/definition/lint.go", "\treturn checkApprovals(nodes)", `	if d.Description == "Accepted once" {
+		return wrong("description", "a new check of the server")
+	}
+	return checkApprovals(nodes)`)
 	return o.Write()
 }
 
