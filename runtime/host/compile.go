@@ -167,6 +167,9 @@ func (c *compiler) ensure(ctx context.Context, m Module) (ready, error) {
 	r := ready{lease: c.cache.lease(m.Namespace)}
 	err := c.prepare(ctx, m, &r)
 	if err == nil {
+		if r.image != nil {
+			c.cache.attribute(r.image.dir, m.Name)
+		}
 		return r, nil
 	}
 	r.close()

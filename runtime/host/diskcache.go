@@ -21,6 +21,10 @@ const defaultCacheSize = 4 << 30
 // leastEntry is the size that a smaller directory counts as, in bytes. This limits their number.
 const leastEntry = 256 << 10
 
+// keptImages is the number of unused images that remain of each module. Each push adds one, but only a
+// rollback or an old task needs an earlier one again.
+const keptImages = 8
+
 // diskCache limits the disk space of all directories that come from uploads: compiled modules, compiled
 // libraries, and the images of script modules. It does not count language runtimes.
 type diskCache struct {
@@ -33,11 +37,12 @@ type diskCache struct {
 
 // directoryUse counts the users of a directory.
 type directoryUse struct {
-	owner string // the namespace that has used it first
-	open  bool   // stays open until the host closes, so deleting it would free nothing
-	users atomic.Int64
-	last  atomic.Int64 // when the last user ended, in Unix nanoseconds
-	until atomic.Int64 // it remains without users until this time of frame.Now
+	owner  string // the namespace that has used it first
+	module string // the name of the script module, if it is an image of one
+	open   bool   // stays open until the host closes, so deleting it would free nothing
+	users  atomic.Int64
+	last   atomic.Int64 // when the last user ended, in Unix nanoseconds
+	until  atomic.Int64 // it remains without users until this time of frame.Now
 }
 
 // lease keeps directories in the cache. It is not safe for concurrent use.
@@ -61,6 +66,15 @@ func (l *lease) keep(dir string) {
 	}
 	u.users.Add(1)
 	l.uses = append(l.uses, u)
+}
+
+// attribute records that a leased directory is an image of a script module.
+func (c *diskCache) attribute(dir, module string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if u := c.uses[dir]; u != nil {
+		u.module = module
+	}
 }
 
 // exempt takes a leased directory out of the cache, until the process ends.
@@ -100,18 +114,19 @@ func (c *compiler) trimCache() {
 
 // cacheEntry is a directory of the cache.
 type cacheEntry struct {
-	dir   string
-	size  int64
-	last  int64  // when it was last used, in Unix nanoseconds
-	owner string // empty if nothing has used it since the host started
+	dir    string
+	size   int64
+	last   int64  // when it was last used, in Unix nanoseconds
+	owner  string // empty if nothing has used it since the host started
+	module string // as in directoryUse
 	// linked reports that it has only links to the files of other directories. Deleting those frees
 	// nothing while it exists, and creating it again is cheap.
 	linked bool
 }
 
-// trim deletes directories while all of them together are too large, and all unused ones with links. It takes
-// the least recently used one of the namespace that has the most, so that none can push out all others.
-// Directories in use remain.
+// trim deletes directories while all of them together are too large. It takes the least recently used one of the
+// namespace that has the most, so that none can push out all others. It always deletes those with links, and the
+// images of a module beyond keptImages. Directories in use remain.
 func (c *diskCache) trim() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -122,18 +137,23 @@ func (c *diskCache) trim() error {
 	slices.SortFunc(entries, func(a, b cacheEntry) int { return cmp.Compare(a.last, b.last) })
 	total, sizes := int64(0), map[string]int64{}
 	var unused []cacheEntry
-	for _, e := range entries {
-		total, sizes[e.owner] = total+e.size, sizes[e.owner]+e.size
+	images := map[[2]string]int{} // unused ones, by namespace and module
+	for _, e := range slices.Backward(entries) {
+		module := [2]string{e.owner, e.module}
 		switch u := c.uses[e.dir]; {
 		case u != nil && (u.users.Load() > 0 || u.until.Load() > frame.Now()):
-		case !e.linked:
-			unused = append(unused, e)
-		default:
+		case e.linked, e.module != "" && images[module] == keptImages:
 			if err := c.remove(e.dir); err != nil {
 				return err
 			}
+			continue
+		default:
+			unused = append(unused, e)
+			images[module]++
 		}
+		total, sizes[e.owner] = total+e.size, sizes[e.owner]+e.size
 	}
+	slices.Reverse(unused)
 	for total > c.max && len(unused) > 0 {
 		e := slices.MaxFunc(unused, func(a, b cacheEntry) int { return cmp.Compare(sizes[a.owner], sizes[b.owner]) }) // the first of equal ones
 		if err := c.remove(e.dir); err != nil {
@@ -177,7 +197,7 @@ func (c *diskCache) list() (entries []cacheEntry, err error) {
 		if u := c.uses[e.dir]; u != nil && u.open {
 			continue
 		} else if u != nil {
-			e.last, e.owner = max(e.last, u.last.Load()), u.owner
+			e.last, e.owner, e.module = max(e.last, u.last.Load()), u.owner, u.module
 		}
 		entries = append(entries, e)
 	}

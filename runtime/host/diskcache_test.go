@@ -56,6 +56,26 @@ func TestCache_oneNamespaceCannotPushOutOthers(t *testing.T) {
 	}
 }
 
+func TestImages_ofEarlierPushesAreDeleted(t *testing.T) {
+	h := newHost(t, withScripts)
+	push := func(name, text string) {
+		m := program(t, text)
+		m.Name = name
+		if err := h.Compile(t.Context(), m); err != nil {
+			t.Fatal(err)
+		}
+	}
+	push("stable", "once")
+	for text := range strings.SplitSeq("abcdefghijk", "") {
+		push("busy", text)
+	}
+	for text, want := range map[string]bool{"once": true, "a": false, "b": false, "d": true, "k": true} {
+		if exists := hasFile(h.cfg.CacheDir, "program-"+text+revision); exists != want {
+			t.Errorf("the image of %s exists: %t", text, exists)
+		}
+	}
+}
+
 func TestImages_needDiskSpace(t *testing.T) {
 	full := errors.New("disk full")
 	var low atomic.Bool
