@@ -5,7 +5,8 @@
 #   release.sh [OS/ARCH...]           build for these systems, by default for all
 #   release.sh -verify [OS/ARCH...]   build again from a fresh clone, and compare
 #
-# VERSION sets the version; the default comes from git. Needed: Go, Node.js, git, GNU tar, Python 3.11, and pip for the source of psycopg.
+# VERSION sets the version. The default is the first section of CHANGELOG.md, or the output of git describe if that
+# section is "Unreleased". Needed: Go, Node.js, git, GNU tar, Python 3.11, and pip for the source of psycopg.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -18,7 +19,8 @@ fi
 targets=("$@")
 [ $# -gt 0 ] || targets=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64)
 out=bin/release
-version=${VERSION:-$(git describe --tags --always --dirty)}
+released=$(awk '/^## / { if ($2 ~ /^[0-9]/) print "v" $2; exit }' CHANGELOG.md)
+version=${VERSION:-${released:-$(git describe --tags --always --dirty)}}
 export CGO_ENABLED=0 LC_ALL=C TZ=UTC
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
