@@ -121,7 +121,7 @@ clean: ## delete all build results
 
 .PHONY: release
 release: python page ## build wheels, archives, Debian packages, checksums and an SBOM in bin/release/; TARGETS="linux/amd64" selects systems
-	@VERSION=$(VERSION) packaging/release.sh $(TARGETS)
+	@packaging/release.sh $(TARGETS)
 
 .PHONY: image
 image: ## build the container image windrow:latest from bin/release/ (ENGINE=podman: without Docker)
@@ -319,7 +319,7 @@ cross: python bin/tools/typecheck ## check that the code is valid for other syst
 
 .PHONY: release-verify
 release-verify: python page ## build TARGETS twice, and compare the results
-	@VERSION=$(VERSION) packaging/release.sh -verify $(TARGETS)
+	@packaging/release.sh -verify $(TARGETS)
 
 .PHONY: package-test
 package-test: ## install the Debian package from bin/release/ in a container, and run tasks (needs root)
@@ -441,6 +441,10 @@ signin-test: ## sign in with a real Keycloak (needs Java and Maven, and download
 	@[ -d bin/keycloak/keycloak-$(KEYCLOAK) ] || (cd bin/keycloak && mvn -q dependency:unpack -Dartifact=org.keycloak:keycloak-quarkus-dist:$(KEYCLOAK):zip -DoutputDirectory=$(CURDIR)/bin/keycloak)
 	@WINDROW_TEST_KEYCLOAK=$(CURDIR)/bin/keycloak/keycloak-$(KEYCLOAK) go test ./test/e2e -run TestKeycloak -count 1 -v -timeout 20m
 
+.PHONY: rolling-restart
+rolling-restart: python page ## restart three servers and two workers three times each, under tasks that use connections
+	@$(LONG) -run TestRollingRestart ./test/e2e/python
+
 .PHONY: upgrade
 upgrade: python page ## test a mixed cluster, and a rolling upgrade from the last release under load
 	@$(LONG) -run 'TestUpgrade$$' ./test/chaos
@@ -483,6 +487,14 @@ bench-modules: programs ## measure the memory for 1,000 Python modules
 bench-search: programs ## measure a search in a million tasks
 	@go test ./test/bench/search $(MEASURE)
 
+.PHONY: bench-workers
+bench-workers: programs ## measure what the leader needs for each of 100 workers
+	@go test ./test/bench/workers $(MEASURE)
+
+.PHONY: soak
+soak: programs ## run mixed work on a cluster for SOAKTIME (1h), and draw its memory, open files and disk use in bin/soak.svg
+	@go test ./test/bench/soak $(MEASURE) -time $(or $(SOAKTIME),1h) -chart "$(CURDIR)/bin/soak.svg"
+
 .PHONY: bench-compare
 bench-compare: programs ## compare the performance with BASE=COMMIT
 	@./tools/bench-compare.sh "$(BASE)" $(COMPAREFLAGS)
@@ -515,6 +527,10 @@ generate: ## write the code and docs that follow from the declarations in sdk/wi
 .PHONY: golden
 golden: ## write the golden log of an unreleased state machine version
 	go test ./cluster/state -run TestGoldenLog -count 1 -v -golden
+
+.PHONY: release-data
+release-data: python page ## write the data directory and the backup that all versions after VERSION must open
+	go test ./test/chaos -run TestReleases_record -count 1 -args -record $(VERSION)
 
 bin/engine/flags.mk: go.mod runtime/engine $(wildcard runtime/engine/*)
 	@runtime/engine/prepare.sh

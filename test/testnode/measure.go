@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/windrow-dev/windrow/sdk/canvas"
@@ -64,11 +65,23 @@ func procBytes(pid int, file, field string) int64 {
 	return 0
 }
 
-// DataSize returns the size of the files in the node's data folder in bytes.
-func (n *Node) DataSize() (size int64) {
-	_ = filepath.Walk(n.DataDir(), func(_ string, info fs.FileInfo, err error) error {
-		if err == nil && info.Mode().IsRegular() { // the node deletes files meanwhile
-			size += info.Size()
+// OpenFiles returns the number of the node's open files and sockets.
+func (n *Node) OpenFiles() int {
+	files, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", n.Pid())) // a process that has ended has none
+	return len(files)
+}
+
+// DiskUse returns the bytes that a folder in the node's data directory occupies, as du counts them.
+func (n *Node) DiskUse(folder string) (size int64) {
+	const blockSize = 512
+	seen := map[uint64]bool{} // inodes, because compiled code has hard links
+	_ = filepath.Walk(filepath.Join(n.DataDir(), folder), func(_ string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return nil //nolint:nilerr // the node deletes files meanwhile
+		}
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok && !seen[stat.Ino] {
+			seen[stat.Ino] = true
+			size += stat.Blocks * blockSize
 		}
 		return nil
 	})

@@ -140,4 +140,4 @@ func (n *node) push() error {
 func (n *node) rss() float64 { return n.memory("RssAnon") }
 
 // disk returns the size of the data folder in MiB.
-func (n *node) disk() float64 { return float64(n.DataSize()) / (1 << 20) }
+func (n *node) disk() float64 { return float64(n.DiskUse(".")) / (1 << 20) }

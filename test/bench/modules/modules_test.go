@@ -67,7 +67,7 @@ func measure(ctx context.Context, n *testnode.Node, count int) error {
 	}
 	show := func(state string) {
 		node, sandboxes := n.Footprint()
-		fmt.Printf("%-40s %8d MiB: node %d, sandboxes %d; on disk %d\n", state, (node+sandboxes)>>20, node>>20, sandboxes>>20, n.DataSize()>>20)
+		fmt.Printf("%-40s %8d MiB: node %d, sandboxes %d; on disk %d\n", state, (node+sandboxes)>>20, node>>20, sandboxes>>20, n.DiskUse(".")>>20)
 	}
 	show("memory with one module")
 	for _, step := range []struct {
