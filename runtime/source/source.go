@@ -60,8 +60,7 @@ type Manifest struct {
 	Entry string `json:"entry"`
 	// WarmUp names a Python function, such as "shop.warm:up", that runs once after the import. Attempts start from its effects.
 	WarmUp string `json:"warm_up,omitempty"`
-	// Report makes windrow_describe return a report for `windrow import` instead of the
-	// module's manifest: what runs as it is, and what does not. A node refuses the upload, because a report is no manifest.
+	// Report makes windrow_describe add advice for `windrow import` to the manifest of a Celery application.
 	Report bool `json:"report,omitempty"`
 	// Env contains the environment variables of the module. Values can refer to ${secrets.NAME} and ${vars.NAME}.
 	Env map[string]string `json:"env,omitempty"`

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
@@ -25,10 +24,9 @@ func (g *Group) readDAGs(ctx context.Context, path string) (*projectReport, erro
 	if c.Script == nil || c.Script.Airflow == nil {
 		return nil, cli.Usagef("%s has no files that import Airflow", path)
 	}
-	m, err := g.tryUpload(ctx, c, loader.ModuleName(path))
+	m, err := g.tryUpload(ctx, c, checkedName(path))
 	if refused, ok := errors.AsType[*loader.LoadError](err); ok {
-		title, next := refused.Lines()
-		return &projectReport{Faults: []string{strings.Join(append([]string{title}, next...), "\n")}}, nil
+		return refusalReport(refused), nil
 	}
 	if err != nil {
 		return nil, err
@@ -53,9 +51,6 @@ func (g *Group) readDAGs(ctx context.Context, path string) (*projectReport, erro
 // tryUpload returns the module that an upload would store. It asks a node, which has the variables, connections and pools.
 // Without one, it runs the same code on this machine.
 func (g *Group) tryUpload(ctx context.Context, c *loader.Code, name string) (*wire.Module, error) {
-	if !cli.ModuleNamePattern.MatchString(name) {
-		name = "dags" // the upload needs --name
-	}
 	g.app.RetryFor = time.Nanosecond
 	client, err := g.app.Connect()
 	if err != nil {
@@ -69,5 +64,6 @@ func (g *Group) tryUpload(ctx context.Context, c *loader.Code, name string) (*wi
 		}
 	}
 	g.app.Note("there is no node that you can upload to, so the check runs on this machine, without variables, connections and pools")
-	return localrun.Upload(ctx, c, name)
+	m, _, err := localrun.Upload(ctx, c, name)
+	return m, err
 }

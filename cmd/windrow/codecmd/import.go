@@ -35,6 +35,8 @@ type projectReport struct {
 	Connections []string `json:"connections"`
 	// Services lists the databases and other systems in the code.
 	Services []projectService `json:"services"`
+	// Hosts lists the hosts of fixed URLs that the tasks probably request.
+	Hosts []string `json:"hosts,omitempty"`
 	// Comparison is the result of --compare.
 	Comparison []comparison `json:"comparison,omitempty"`
 
@@ -47,6 +49,20 @@ type projectPart struct {
 	Name   string   `json:"name"`
 	Place  string   `json:"place,omitempty"` // file and line
 	Faults []string `json:"faults"`          // what must change, each with file and line
+}
+
+// refusalReport returns the report about a project whose upload fails, with the text that a push prints.
+func refusalReport(refused *loader.LoadError) *projectReport {
+	title, next := refused.Lines()
+	return &projectReport{Faults: []string{strings.Join(append([]string{title}, next...), "\n")}}
+}
+
+// checkedName returns the module name with which a project is checked.
+func checkedName(path string) string {
+	if name := loader.ModuleName(path); cli.ModuleNamePattern.MatchString(name) {
+		return name
+	}
+	return "project" // the upload needs --name
 }
 
 // localPaths replaces the names of files by their paths on this machine.
@@ -78,7 +94,7 @@ func (g *Group) ImportCommand() *cobra.Command {
 		Short: "Check whether a Celery or Airflow project is compatible",
 		Long: `Check a Celery or Airflow project, and report what works unchanged on Windrow and what you
 need to change. You do not need a node, and nothing is uploaded until you run "windrow
-push". The exit code is 1 if something must change.`,
+push". The exit code is 1 if that upload would fail.`,
 		Example: "  windrow import celery proj.celery:app\n  windrow import airflow dags/",
 	})
 	cmd.AddCommand(
@@ -112,9 +128,9 @@ func (g *Group) importKind(kind, argument, short, example, long string) *cobra.C
 				program = cmp.Or(program, workerPython(dir))
 				g.app.Note("--compare runs the code of the project on this machine, with your permissions, in " + program)
 			}
-			read := g.readProject
+			read := g.readApplication
 			if kind == "airflow" {
-				read = func(ctx context.Context, path string) (*projectReport, error) { return g.readDAGs(ctx, path) }
+				read = g.readDAGs
 			}
 			report, err := read(cmd.Context(), args[0])
 			if err != nil {
@@ -153,13 +169,9 @@ func (r *projectReport) verdict() error {
 
 // text returns the report for people.
 func (r *projectReport) text(path string) string {
-	var ready []string
-	change := r.taskFaults()
+	var ready, change []string
 	for _, p := range r.Parts {
 		line := fmt.Sprintf("%s %s", p.Kind, p.Name)
-		if len(p.Faults) > 0 && p.Kind == "task" {
-			continue
-		}
 		if len(p.Faults) > 0 {
 			change = append(change, append([]string{line}, terminal.IndentLines(p.Faults)...)...)
 			continue
@@ -171,37 +183,19 @@ func (r *projectReport) text(path string) string {
 	}
 	var b strings.Builder
 	asIs := "These run as they are:"
-	switch {
-	case len(r.Faults) > 0: // in files that they share
-		asIs = "These need the changes below that concern the whole project:"
-	case r.inventory != nil: // reading the code cannot prove more
-		asIs = "No obstacles were found for these:"
+	if r.inventory != nil { // reading the code cannot prove that they run
+		asIs = "A push would upload these:"
 	}
 	section(&b, asIs, ready)
 	section(&b, "Change these first:", append(change, strings.FieldsFunc(strings.Join(r.Faults, "\n"), func(c rune) bool { return c == '\n' })...))
 	section(&b, "These lines behave differently:", r.Warnings)
 	section(&b, "Create these connections, unless they exist:", r.connections())
+	section(&b, "If the tasks call these hosts, list them as network in [tool.windrow], and allow them in the namespace:", r.Hosts)
 	section(&b, "Compared with a worker:", comparisonLines(r.Comparison))
 	if r.verdict() == nil {
 		section(&b, "Upload the project:", []string{"windrow push " + path})
 	}
 	return b.String()
-}
-
-// taskFaults returns each fault of tasks once, with the tasks that can reach it.
-func (r *projectReport) taskFaults() (lines []string) {
-	tasks := map[string][]string{}
-	for _, p := range r.Parts {
-		for _, fault := range p.Faults {
-			if p.Kind == "task" {
-				tasks[fault] = append(tasks[fault], "  can stop task "+p.Name)
-			}
-		}
-	}
-	for _, fault := range slices.Sorted(maps.Keys(tasks)) {
-		lines = append(append(lines, fault), tasks[fault]...)
-	}
-	return lines
 }
 
 // section adds a heading with lines below it, if there are any.

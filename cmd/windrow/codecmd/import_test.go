@@ -4,11 +4,10 @@ import "testing"
 
 func TestProjectReport_text(t *testing.T) {
 	r := projectReport{
-		Parts: []projectPart{
-			{Kind: "task", Name: "shop.add", Place: "shop.py:3"},
-			{Kind: "task", Name: "shop.pdf", Place: "shop.py:9", Faults: []string{"shop.py:9: use json"}},
-		},
-		Faults:      []string{"shop.py:1: lxml needs compiled code"},
+		Parts:       []projectPart{{Kind: "task", Name: "shop.add"}},
+		Warnings:    []string{"shop.py:9: the sandbox has no processes"},
+		Hosts:       []string{"api.example.com"},
+		inventory:   &inventory{},
 		Connections: []string{"warehouse"},
 		Services: []projectService{
 			{Type: "postgres", Host: "db.internal", Port: "5433", Login: "app", Database: "shop", Place: "shop.py:4"},
@@ -17,13 +16,11 @@ func TestProjectReport_text(t *testing.T) {
 			{Type: "http", Host: "localhost", Port: "8000", Scheme: "http", Place: "shop.py:7"},
 		},
 	}
-	want := `These need the changes below that concern the whole project:
-  task shop.add  shop.py:3
+	want := `A push would upload these:
+  task shop.add
 
-Change these first:
-  shop.py:9: use json
-    can stop task shop.pdf
-  shop.py:1: lxml needs compiled code
+These lines behave differently:
+  shop.py:9: the sandbox has no processes
 
 Create these connections, unless they exist:
   windrow connection set db postgresql://app@db.internal:5433/shop --ask-password
@@ -35,6 +32,12 @@ Create these connections, unless they exist:
   windrow connection set localhost http://localhost:8000
     for shop.py:7
   windrow connection set warehouse URL
+
+If the tasks call these hosts, list them as network in [tool.windrow], and allow them in the namespace:
+  api.example.com
+
+Upload the project:
+  windrow push shop:app
 `
 	if got := r.text("shop:app"); got != want {
 		t.Errorf("got:\n%s", got)

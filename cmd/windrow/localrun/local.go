@@ -14,10 +14,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"syscall"
 	"time"
 
@@ -40,26 +38,9 @@ import (
 // closeWithin limits how long the sandbox can take to end.
 const closeWithin = 5 * time.Second
 
-// Environment takes the environment variables that refer to secrets or variables from this
-// process, because there is no cluster.
-func Environment(references map[string]string) (*host.Environment, error) {
-	if len(references) == 0 {
-		return nil, nil //nolint:nilnil // the module needs none
-	}
-	values := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(references)) {
-		value, ok := os.LookupEnv(name)
-		if !ok {
-			return nil, cli.Usagef("the environment variable %q is %q, which only a cluster knows: set it in your shell for a local run", name, references[name])
-		}
-		values[name] = value
-	}
-	return host.NewEnvironment(values, true), nil
-}
-
-// StartHost starts a host with one sandbox on this machine. The caller must
+// startHost starts a host with one sandbox on this machine. The caller must
 // close it.
-func StartHost() (h *host.Host, closeHost func(), err error) {
+func startHost() (h *host.Host, closeHost func(), err error) {
 	if !self.Patched() {
 		fmt.Fprintln(os.Stderr, "warning: this binary uses", self.Engine())
 	}
@@ -83,32 +64,6 @@ func StartHost() (h *host.Host, closeHost func(), err error) {
 		_ = h.Close(ctx) // Close kills the remaining sandboxes
 		release()
 	}, nil
-}
-
-// Module reads the code of a module that runs on this machine. It packs
-// source code into a temporary file.
-func Module(ctx context.Context, a *cli.App, file, name string, o loader.Options) (m host.Module, script *project.Archive, err error) {
-	c, err := loader.Open(ctx, a, file, o)
-	if err != nil {
-		return m, nil, err
-	}
-	defer c.Close()
-	b, err := io.ReadAll(c)
-	if err != nil {
-		return m, nil, cli.AsUsage(err)
-	}
-	m = host.Module{Digest: module.Digest(b), Path: file, Name: name}
-	if c.Script != nil {
-		m.Kind, m.Language = host.KindScript, c.Script.Language
-		m.Path, err = writeTemporary(b)
-		return m, c.Script, err
-	}
-	info, err := module.Read(b, module.Limits{})
-	if err != nil {
-		return m, nil, &loader.RejectedError{Err: err}
-	}
-	m.Kind, m.Reusable = string(info.Kind), info.Mutates == module.Mutations{}
-	return m, nil, nil
 }
 
 func writeTemporary(b []byte) (string, error) {
@@ -254,7 +209,7 @@ func Replay(ctx context.Context, a *cli.App, id string) error {
 		return err
 	}
 	defer func() { _ = os.Remove(at.Module.Path) }() // a script has no file
-	h, closeHost, err := StartHost()
+	h, closeHost, err := startHost()
 	if err != nil {
 		return err
 	}
@@ -295,26 +250,24 @@ func Replay(ctx context.Context, a *cli.App, id string) error {
 	}
 }
 
-// Upload imports DAG files in a sandbox on this machine, and returns the module that a new node would store.
-func Upload(ctx context.Context, c *loader.Code, name string) (*wire.Module, error) {
-	env := map[string]string{}
-	for name := range c.Script.References() {
-		env[name] = cmp.Or(os.Getenv(name), "placeholder")
-	}
-	m := host.Module{Digest: module.Digest(c.Script.Bytes), Name: name, Kind: host.KindScript, Language: c.Script.Language,
-		Env: host.NewEnvironment(env, len(env) > 0).WithImport("local", []byte("{}"))}
-	var err error
-	m.Path, err = writeTemporary(c.Script.Bytes)
+// Upload imports source code in a sandbox on this machine. It returns the module that a new node would store, and its manifest.
+func Upload(ctx context.Context, c *loader.Code, name string) (*wire.Module, []byte, error) {
+	path, err := writeTemporary(c.Script.Bytes)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	defer func() { _ = os.Remove(m.Path) }() // the system deletes it later
-	h, closeHost, err := StartHost()
+	defer func() { _ = os.Remove(path) }() // the system deletes it later
+	h, closeHost, err := startHost()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer closeHost()
-	found := wire.Module{Name: name, Kind: m.Kind, Language: m.Language, Network: c.Script.Network, Import: &wire.ModuleImport{}}
+	m := host.Module{Digest: module.Digest(c.Script.Bytes), Path: path, Name: name, Kind: host.KindScript, Language: c.Script.Language,
+		Env: uploadEnvironment(c.Script)}
+	found := wire.Module{Name: name, Kind: m.Kind, Language: m.Language, Network: c.Script.Network, OptionalHosts: c.Script.OptionalHosts}
+	if c.Script.Airflow != nil {
+		m.Env, found.Import = m.Env.WithImport("local", []byte("{}")), &wire.ModuleImport{}
+	}
 	manifest, err := h.Describe(ctx, m)
 	if err == nil {
 		err = receiver.ReadManifest(manifest, name, &found)
@@ -323,9 +276,22 @@ func Upload(ctx context.Context, c *loader.Code, name string) (*wire.Module, err
 		found, err = submit.New(submit.Config{Cluster: emptyCluster{}, Log: slog.New(slog.DiscardHandler)}).CheckModule(ctx, "default", &found)
 	}
 	if err != nil {
-		return nil, cmp.Or[error](ctx.Err(), &loader.LoadError{Path: c.Path, Script: c.Script, Detail: err.Error()})
+		return nil, nil, cmp.Or[error](ctx.Err(), &loader.LoadError{Path: c.Path, Script: c.Script, Detail: err.Error()})
 	}
-	return &found, nil
+	return &found, manifest, nil
+}
+
+// uploadEnvironment takes the variables that refer to a cluster from this process. Missing ones get placeholders.
+func uploadEnvironment(script *project.Archive) *host.Environment {
+	env := map[string]string{}
+	for name, reference := range script.References() {
+		placeholder := "placeholder"
+		if script.Report {
+			placeholder = reference // the SDK replaces it with a value that suits the name
+		}
+		env[name] = cmp.Or(os.Getenv(name), placeholder)
+	}
+	return host.NewEnvironment(env, len(env) > 0)
 }
 
 // emptyCluster is a submit.Cluster that contains and stores nothing.

@@ -11,8 +11,8 @@ import (
 )
 
 // Upload fails, because this system has no sandbox.
-func Upload(context.Context, *loader.Code, string) (*wire.Module, error) {
-	return nil, cli.Usagef("without a node, this command needs Linux or macOS: name one with --server")
+func Upload(context.Context, *loader.Code, string) (*wire.Module, []byte, error) {
+	return nil, nil, cli.Usagef("a check without a node needs Linux or macOS: use windrow push --dry-run, and name a node with --server")
 }
 
 // Replay fails, because this system has no sandbox.

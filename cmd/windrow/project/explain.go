@@ -54,7 +54,7 @@ func (a *Archive) Explain(text string) string {
 	if m := missingModule.FindAllStringSubmatch(text, -1); m != nil {
 		var advice []string
 		for _, found := range m {
-			if line := a.ExplainMissing(found[1]); line != "" && !slices.Contains(advice, line) {
+			if line := a.explainMissing(found[1]); line != "" && !slices.Contains(advice, line) {
 				advice = append(advice, line)
 			}
 		}
@@ -92,8 +92,8 @@ func (a *Archive) explainUnavailable(module string) string {
 // unneeded is advice about a package that only other parts of a program use, such as its web server.
 const unneeded = ". If your tasks do not need it, move its import into the function that does"
 
-// ExplainMissing returns advice for a Python module that cannot be imported, or "".
-func (a *Archive) ExplainMissing(fullName string) string {
+// explainMissing returns advice for a Python module that cannot be imported, or "".
+func (a *Archive) explainMissing(fullName string) string {
 	module, _, _ := strings.Cut(fullName, ".")
 	if advice := a.explainUnavailable(module); advice != "" {
 		return advice + unneeded

@@ -1,12 +1,15 @@
 """The entry points, in a process of its own with a stand-in for the module _windrow."""
 
 import json
+import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import textwrap
 import unittest
+
+_PATH = [str(pathlib.Path(__file__).parent.parent), *filter(None, sys.path)]
 
 STAND_IN = """
     import asyncio, json, os, sys, types
@@ -46,7 +49,7 @@ def guest(source: str, program: str, entry: str = "job", **others: str) -> dict:
         program = textwrap.dedent(STAND_IN) + textwrap.dedent(program) + "\nsys.__stdout__.write(json.dumps(out))"
         done = subprocess.run(
             [sys.executable, "-B", "-c", program],
-            env={"SOURCE": folder + "/windrow.json", "PYTHONPATH": str(pathlib.Path(__file__).parent.parent)},
+            env={"SOURCE": folder + "/windrow.json", "PYTHONPATH": os.pathsep.join(_PATH)},
             capture_output=True,
             text=True,
             timeout=60,

@@ -1,77 +1,85 @@
 """Tests what ``windrow import`` says about a project."""
 
-import importlib
-import os
-import pathlib
-import subprocess
+import importlib.util
+import json
 import sys
-import tempfile
-import textwrap
 import unittest
 
-_READ = """
-import json, sys
-from windrow import _report
-sys.path.insert(0, sys.argv[2])
-_report.load(sys.argv[1])
-print(json.dumps(_report.manifest()))
+from .test_guest import guest
+
+_DESCRIBE = """
+    if results[-1] == 0:
+        _guest.describe()
+    out = json.loads(calls[-1][1].decode().replace(os.path.dirname(_guest._SOURCE) + os.sep, ""))
 """
 
 
-def report(entry: str, files: dict[str, str]):
-    """Returns the report about a project. Its import changes the interpreter, so it has a process of its own."""
-    import json
-
-    with tempfile.TemporaryDirectory() as folder:
-        for name, text in files.items():
-            pathlib.Path(folder, name).write_text(textwrap.dedent(text))
-        paths = os.pathsep.join([os.getcwd(), *filter(None, sys.path)])
-        done = subprocess.run(
-            [sys.executable, "-B", "-c", _READ, entry, folder],
-            capture_output=True,
-            text=True,
-            env={**os.environ, "PYTHONPATH": paths},
-        )
-        if done.returncode:
-            raise AssertionError(done.stderr)
-        return json.loads(done.stdout.replace(folder + os.sep, ""))
+def report(entry: str, files: dict[str, str], **settings) -> dict:
+    """Returns the manifest of a project with the report, or the error of its upload."""
+    source = {"language": "python", "entry": entry, "report": True, **settings}
+    return guest("", _DESCRIBE, **files, **{"windrow.json": json.dumps(source)})
 
 
 @unittest.skipUnless(importlib.util.find_spec("celery"), "celery is not installed")
 @unittest.skipIf(sys.platform == "wasi", "a sandbox cannot start programs")
 class Celery(unittest.TestCase):
-    def test_tasks_and_schedules(self):
-        found = report(
-            "shop:app",
-            {
-                "shop.py": """\
-                    import nowhere
-                    from celery import Celery
+    def test_report_only_adds_to_the_upload(self):
+        files = {
+            "shop.py": """\
+                from celery import Celery
 
-                    app = Celery("shop")
-                    app.conf.windrow_connections = ["warehouse"]
-                    app.conf.beat_schedule = {
-                        "nightly": {"task": "shop.add", "schedule": 60},
-                        "lost": {"task": "shop.nothing", "schedule": 60},
-                    }
-                    seen = []
+                app = Celery("shop")
+                app.conf.windrow_connections = ["warehouse"]
+                app.conf.windrow_beat = True
+                app.conf.beat_schedule = {
+                    "nightly": {"task": "shop.add", "schedule": 60},
+                    "lost": {"task": "shop.nothing", "schedule": 60},
+                }
+                seen = []
 
-                    @app.task
-                    def add():
-                        seen.append(1)
+                @app.task
+                def add():
+                    seen.append(1)
 
-                    @app.task(serializer="unknown")
-                    def pdf(): ...
-                    """,
-            },
-        )
-        parts = {part["name"]: part["faults"] for part in found["parts"]}
-        self.assertEqual((parts["shop.add"], parts["nightly"]), ([], []))
-        self.assertIn("shop.py:16: task shop.pdf needs the serializer unknown", parts["shop.pdf"][0])
-        self.assertIn("no task shop.nothing", parts["lost"][0])
-        self.assertEqual(found["packages"], {"nowhere": "shop.py:1"})
-        self.assertEqual(found["connections"], ["warehouse"])
-        self.assertIn("shop.py:14: seen loses this value", found["warnings"][-1])
+                @app.task(serializer="unknown")
+                def pdf(): ...
+                """,
+        }
+        found = report("shop:app", files)
+        self.assertEqual(found.pop("report")["connections"], ["warehouse"])
+        self.assertEqual(found.pop("inventory")["items"]["tasks"], ["shop.add", "shop.pdf"])
+        self.assertEqual(found, report("shop:app", files, report=False))
+        self.assertEqual([schedule["name"] for schedule in found["schedules"]], ["nightly"])
+        for text in ("shop.py:16: task shop.pdf needs the serializer unknown", "no task shop.nothing", "shop.py:14: seen loses this value"):
+            self.assertIn(text, "".join(found["warnings"]))
+
+    def test_hosts_behind_helpers_and_in_loaded_settings(self):
+        files = {
+            "flask.py": "class Flask: config = {}",
+            "shop.py": """\
+                import flask, os
+                from urllib.request import urlopen
+                from celery import Celery
+
+                app, site = Celery("shop"), flask.Flask()
+                site.config.update(MAIL_SERVER="mail", STORE="redis" + "://cache")
+                DATABASE_URL = os.environ["DATABASE_URL"]
+
+                def download(url):
+                    return urlopen(url)
+
+                def link():
+                    return "https://docs.example.com/"
+
+                @app.task
+                def update(id):
+                    return download(f"https://api.example.com/{id}"), link()
+                """,
+        }
+        found = report("shop:app", files, env={"DATABASE_URL": "${secrets.database}"})["report"]
+        self.assertEqual(found["hosts"], ["api.example.com"])
+        self.assertEqual(found["services"][0], {"type": "postgres", "place": "shop.py:7", "variable": "DATABASE_URL"})
+        self.assertEqual([service["host"] for service in found["services"][1:]], ["cache", "mail"])
 
     def test_what_would_succeed_with_another_result(self):
         found = report(
@@ -100,11 +108,10 @@ class Celery(unittest.TestCase):
                     """,
             },
         )
-        parts = {part["name"]: part["faults"] for part in found["parts"]}
-        self.assertEqual(parts["shop.runs"], [])
-        self.assertIn("shop.py:15: task shop.never is an async def", parts["shop.never"][0])
-        self.assertRegex("".join(found["warnings"]), "^shop.py:7: this connects during the import")
-        self.assertEqual([service["host"] for service in found["services"]], ["db.example.com"])
+        self.assertEqual(found["tasks"][0]["name"], "shop.runs")
+        self.assertIn("shop.py:15: task shop.never is an async def", found["warnings"][0])
+        self.assertIn("shop.py:7: this connects during the import", found["warnings"][1])
+        self.assertEqual([service["host"] for service in found["report"]["services"]], ["db.example.com"])
 
     def test_one_try_finds_all_that_is_missing(self):
         found = report(
@@ -129,11 +136,9 @@ class Celery(unittest.TestCase):
                     """,
             },
         )
-        self.assertEqual(found["packages"], {"nowhere": "shop.py:1", "other": "settings.py:5"})
-        (fault,) = found["faults"]
-        self.assertEqual(fault.splitlines()[2:], ['SHOP_DATABASE_URL = ""  # settings.py:2', 'SHOP_HOSTS = ""  # settings.py:3'])
-        self.assertEqual(found["services"], [{"type": "postgres", "place": "settings.py:2", "variable": "SHOP_DATABASE_URL"}])
-        self.assertEqual(found["inventory"]["items"]["tasks"], ["shop.add"])
+        lines = found["message"].splitlines()
+        self.assertEqual(lines[:2], ["shop.py:1: No module named 'nowhere'", "settings.py:5: No module named 'other'"])
+        self.assertEqual(lines[4:], ['SHOP_DATABASE_URL = ""  # settings.py:2', 'SHOP_HOSTS = ""  # settings.py:3'])
 
 
 if __name__ == "__main__":

@@ -182,8 +182,8 @@ class Warnings(unittest.TestCase):
             def attach(invoice):
                 invoice.to_pdf()
             """)
-        total, (send,) = _warnings.obstacles([module.total, module.send])
-        self.assertEqual(total, [])
+        self.assertEqual(_warnings.warnings([module.total]), [])
+        (send,) = _warnings.warnings([module.total, module.send])
         self.assertIn("usercode.py:6: the sandbox has no processes", send)
 
     def test_imports_in_functions_run_once(self):

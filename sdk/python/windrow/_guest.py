@@ -44,10 +44,13 @@ _runner: Any = _run
 _for_all_tasks: list[str] = []
 """The capabilities that the project asks for in pyproject.toml."""
 
+_adds_report = False
+"""Whether the manifest also has the advice that ``windrow import`` prints."""
+
 
 def load() -> int:
     """Prepares an image of the memory: first that of the runtime, then that with the user's module."""
-    global _runner
+    global _runner, _adds_report
     if not os.path.exists(_SOURCE):
         return _load_runtime()
     with open(_SOURCE) as file:
@@ -64,8 +67,9 @@ def load() -> int:
     _unavailable.install(os.path.dirname(_SOURCE), _refusal.optional["package"])
     if "airflow" not in source:
         _user_module.add_src(os.path.dirname(_SOURCE))
-    if source.get("report"):
-        return _load_report(source["entry"])
+    _adds_report = source.get("report", False)
+    if _adds_report:
+        _environment.replace_references()
     _renew.watch()
     usual = gc.get_threshold()
     gc.set_threshold(_IMPORT_THRESHOLD)
@@ -101,18 +105,6 @@ def load() -> int:
         _renew.find()
         _environment.stop_watching()
     _freeze_objects()
-    return 0
-
-
-def _load_report(entry: str) -> int:
-    """Imports a project that need not run, for ``windrow import``."""
-    global _runner
-    from . import _report
-
-    _runner = _report
-    _site.run(_packages.FOLDER)
-    _report.load(entry)
-    _packages.end_import()
     return 0
 
 
@@ -232,6 +224,10 @@ def describe() -> int:
         manifest = (_manifest if _runner is _run else _runner).manifest()
         for task in manifest.get("tasks", ()) if _for_all_tasks else ():
             task["capabilities"] = list(dict.fromkeys([*task.get("capabilities", ()), *_for_all_tasks]))
+        if _adds_report:
+            from .celery import _report
+
+            manifest |= _report.describe()
         _host.call(_host.OUTPUT, _json.encode(manifest))
         return 0
     except DefinitionError as e:  # it names the user's line, so a traceback adds nothing

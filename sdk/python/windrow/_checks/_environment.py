@@ -28,6 +28,13 @@ def load(declared: dict[str, str], filled: dict[str, str]) -> None:
         time.tzset()
 
 
+def replace_references() -> None:
+    """Gives placeholders to the variables that still refer to a cluster's secrets or variables."""
+    for name, value in os.environ.items():
+        if "${secrets." in value or "${vars." in value:
+            os.environ[name] = placeholder(name)
+
+
 def watch() -> None:
     """Notes which variables are missing, until stop_watching."""
 

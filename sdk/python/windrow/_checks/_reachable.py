@@ -13,6 +13,8 @@ from typing import Any
 from .._traceback import package
 from ._bytecode import import_statements
 
+CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
+
 _SENDS = frozenset({"delay", "delay_on_commit", "apply_async", "apply_async_on_commit", "s", "si", "signature"})
 _COMMON = frozenset(name for kind in (dict, list, set, str) for name in dir(kind))
 """Names of methods that say nothing about the class."""
@@ -44,6 +46,10 @@ class Graph:
 
     def tasks(self, functions: Iterable[types.FunctionType]) -> set[int]:
         """Returns the positions of the tasks that can call one of some functions."""
+        return {caller for caller in self.callers(functions) if isinstance(caller, int)}
+
+    def callers(self, functions: Iterable[types.FunctionType]) -> set[types.FunctionType | int]:
+        """Returns some functions with their direct and indirect callers. A number is the position of a task."""
         waiting: list[Any] = list(functions)
         seen = set(waiting)
         while waiting:
@@ -51,7 +57,7 @@ class Graph:
                 if caller not in seen:
                     seen.add(caller)
                     waiting.append(caller)
-        return {caller for caller in seen if isinstance(caller, int)}
+        return seen
 
     def _add(self, caller: types.FunctionType | int, values: Iterable[Any], names: frozenset[str]) -> None:
         """Adds the functions in the values that a caller uses. It calls only the methods with these names itself."""
@@ -144,6 +150,16 @@ def imports(function: types.FunctionType) -> Iterator[tuple[str, tuple[str, ...]
                     importlib.util.resolve_name("." * level + module, function.__globals__.get("__package__")),
                     members,
                 )
+
+
+def used_modules(function: types.FunctionType) -> Iterator[str]:
+    """Yields the modules of what a function uses, each with a dot at its end."""
+    for module, _ in imports(function):
+        yield module + "."
+    for name in names_of(function) & function.__globals__.keys():
+        value = function.__globals__[name]
+        kind = type(value)  # unlike isinstance, this does not load lazy objects
+        yield f"{value.__name__ if issubclass(kind, types.ModuleType) else getattr(value if issubclass(kind, CALLABLE) else kind, '__module__', '')}."
 
 
 def is_own(module: Any) -> bool:

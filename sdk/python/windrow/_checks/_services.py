@@ -9,11 +9,12 @@ import os
 import re
 import sys
 import urllib.parse
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .._schema._declared import CONNECTION_TYPES_BY_SCHEME
 from .._traceback import package, position
+from . import _reachable
 from ._environment import PLACEHOLDER_DOMAIN
 
 _TYPES = {
@@ -27,6 +28,8 @@ _TYPES = {
 """The types of connections by the scheme of a URL."""
 
 _URL = re.compile(r"(?:db\+)?([a-z]+)(?:\+\w+)?://[^\s/]+")
+_WEB_HOST = re.compile(r"https?://((?:[a-z0-9-]+\.)+[a-z]{2,})(?:[:/]|$)")
+_WEB_CLIENTS = ("aiohttp.", "httpx.", "requests.", "urllib.request.", "urllib3.")
 _PAIR = re.compile(r"(\w+)\s*=\s*('[^']*'|\S+)")
 
 _CLIENTS = {
@@ -86,7 +89,44 @@ def find(ignored: frozenset[str] = frozenset()) -> list[Service]:
     for value in os.environ.values():  # code can read them in many ways
         for service in _in_settings(value, "pyproject.toml", ignored):
             found.setdefault(service.key(), service)
+    with contextlib.suppress(Exception):  # the values of a project can raise anything
+        for service in _in_frameworks(ignored):
+            found.setdefault(service.key(), service)
     return list(found.values())
+
+
+def _in_frameworks(ignored: frozenset[str]) -> Iterator[Service]:
+    """Yields the systems in the settings of Django and Flask, which can come from files that are not modules."""
+    django, flask = sys.modules.get("django.conf"), sys.modules.get("flask")
+    if django and django.settings.configured:
+        for name in ("DATABASES", "CACHES"):
+            yield from _in_settings(getattr(django.settings, name), f"the setting {name}", ignored)
+    if not flask:
+        return
+    own = [vars(module) for name, module in list(sys.modules.items()) if _reachable.is_own(name)]
+    apps = [value for names in own for value in names.values() if issubclass(type(value), flask.Flask)]
+    for config in (app.config for app in apps):
+        for name, value in config.items():
+            yield from _in_settings(value, f"the setting {name}", ignored)
+        if host := config.get("MAIL_SERVER"):
+            port, login = config.get("MAIL_PORT"), config.get("MAIL_USERNAME")
+            yield Service("smtp", "the setting MAIL_SERVER", host=host, port=port, login=login)
+
+
+def web_hosts(tasks: Iterable[Any]) -> set[str]:
+    """Returns the hosts of the fixed URLs in functions that lead from a task to an HTTP client. Some can be mere links."""
+    graph = _reachable.Graph(tasks)
+    senders = [
+        function
+        for function in graph.functions()
+        if any(module.startswith(_WEB_CLIENTS) for module in _reachable.used_modules(function))
+    ]
+    values: list[Any] = []
+    for function in graph.callers(senders):
+        if not isinstance(function, int):
+            values += [constant for code in _reachable.codes(function.__code__) for constant in code.co_consts]
+            values += map(function.__globals__.get, _reachable.names_of(function))
+    return {match[1] for value in values if type(value) is str and (match := _WEB_HOST.match(value))}
 
 
 def _can_name_service(text: str) -> bool:

@@ -21,7 +21,6 @@ _MAX_BYTES = 490  # bytes of a warning; a node refuses manifests with longer one
 _CHANGES = {"append", "appendleft", "add", "update", "extend", "insert", "setdefault"}
 _COUNTS = ("+", "+=", "-", "-=")
 _LOAD_LOCAL = ("LOAD_FAST", "LOAD_FAST_BORROW", "LOAD_DEREF")
-_CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
 _STORE_GLOBAL = dis.opmap["STORE_GLOBAL"]
 _STORES = {dis.opmap["STORE_ATTR"], dis.opmap["STORE_SUBSCR"]}
 _SUMS = [
@@ -43,7 +42,7 @@ _Check = Callable[[types.FunctionType], Iterable[tuple[int, str]]]
 """Yields lines of a function with what fails there."""
 
 
-def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True) -> list[str]:
+def warnings(tasks: Iterable[Any], *checks: _Check) -> list[str]:
     """Returns what to know about the functions of tasks, and about the user's code that they can call."""
     tasks = list(tasks)
     graph = _reachable.Graph(tasks)
@@ -52,15 +51,12 @@ def warnings(tasks: Iterable[Any], *checks: _Check, with_obstacles: bool = True)
         (function.__code__.co_filename, line, text)
         for function in graph.functions()
         for line, text in _all(function, function in bound, checks)
-        if with_obstacles or text.endswith(_LOST)
     }
     lines = _site.warnings + _environment.warnings() + _connects.warnings() + _refusal.warnings
     for package, users in _unavailable_packages(graph):
-        if with_obstacles or package.optional:
-            names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))
-            lines.append(
-                f"{package}. {'These tasks can reach it' if package.optional else 'These tasks fail if they use it'}: {names}"
-            )
+        names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))
+        effect = "These tasks can reach it" if package.optional else "These tasks fail if they use it"
+        lines.append(f"{package}. {effect}: {names}")
     lines += [f"{position(file, line)}: {text}" for file, line, text in sorted(found)]
     return limited(lines, _MAX_WARNINGS)
 
@@ -71,46 +67,16 @@ def limited(warnings: list[str], count: int = 49) -> list[str]:
     return lines if len(lines) <= count else [*lines[:count], f"there are {len(lines) - count} more lines like these"]
 
 
-def obstacles(tasks: list[Any], *checks: _Check) -> list[list[str]]:
-    """Returns for each task the lines at which it would fail. Of those with the same reason, it has only one."""
-    graph = _reachable.Graph(tasks)
-    found = [
-        (function, line, text)
-        for function in graph.functions()
-        for line, text in _all(function, False, checks)
-        if not text.endswith(_LOST)
-    ]
-    for package, users in _unavailable_packages(graph):
-        found += [
-            (function, function.__code__.co_firstlineno, str(package)) for function in users if not package.optional
-        ]
-    places: list[dict[str, str]] = [{} for _ in tasks]
-    for function, line, text in found:
-        for index in graph.tasks([function]):
-            places[index].setdefault(text, position(function.__code__.co_filename, line))
-    return [[f"{place}: {text}" for text, place in reasons.items()] for reasons in places]
-
-
 def _unavailable_packages(graph: _reachable.Graph) -> Iterator[tuple[_unavailable.Package, list[types.FunctionType]]]:
     """Yields each package that cannot work, with the functions that use it or a package that imports it."""
     if not _unavailable.packages:
         return
-    used = [(function, set(_used_packages(function))) for function in graph.functions()]
+    used = [(function, set(_reachable.used_modules(function))) for function in graph.functions()]
     for package in {package.package: package for package in _unavailable.packages.values()}.values():
         own = [module + "." for module in package.modules]
         leading = tuple([*own, *(importer + "." for importer in package.importers)])
         if users := [function for function, modules in used if any(module.startswith(leading) for module in modules)]:
             yield package, users
-
-
-def _used_packages(function: types.FunctionType) -> Iterator[str]:
-    """Yields the modules of what a function uses, each with a dot at its end."""
-    for module, _ in _reachable.imports(function):
-        yield module + "."
-    for name in _reachable.names_of(function) & function.__globals__.keys():
-        value = function.__globals__[name]
-        kind = type(value)  # unlike isinstance, this does not load lazy objects
-        yield f"{value.__name__ if issubclass(kind, types.ModuleType) else getattr(value if issubclass(kind, _CALLABLE) else kind, '__module__', '')}."
 
 
 def _short(text: str) -> str:
@@ -204,7 +170,7 @@ def _about(value: Any, member: str) -> str:
     """Returns what to know about a function or class, or about the member of a module."""
     if type(value) is types.ModuleType:
         name = f"{value.__name__}.{member}"
-    elif issubclass(type(value), _CALLABLE):
+    elif issubclass(type(value), _reachable.CALLABLE):
         name = f"{value.__module__}.{value.__name__}"
     else:
         return ""
