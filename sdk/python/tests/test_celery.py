@@ -398,18 +398,50 @@ class SideBySide(unittest.TestCase):
         self.assertEqual(self.sent, [])
 
     def test_priorities_keep_the_order_of_the_broker(self):
-        for broker, want in {"redis://broker": [9, 6, 0], "amqp://broker": [0, 3, 9]}.items():
+        for broker, want in {"redis://broker": [9, 9, 6, 0], "amqp://broker": [0, 0, 3, 9]}.items():
             other = Celery("other", broker=broker, set_as_current=False)
             other.conf.update(windrow_tasks=["*"], windrow_beat=True)
-            for priority in (0, 3, 9):
+            for priority in (None, 0, 3, 9):
                 other.send_task("double", priority=priority)
-            self.assertEqual([json.loads(body)["priority"] for _, _, body in self.sent[-3:]], want)
+            self.assertEqual([json.loads(body)["priority"] for _, _, body in self.sent[-4:]], want)
 
     def test_ids_lead_to_moved_tasks(self):
         self.assertEqual(ResultSet([self.app.AsyncResult("chosen")], app=self.app).get(timeout=5), [7])
         with mock.patch.object(_backend.Backend, "_forget") as forget:
             self.app.AsyncResult("chosen").forget()
         forget.assert_called_once_with("chosen")
+
+    def test_settings_count_until_the_first_call(self):
+        other = Celery("other", set_as_current=False)
+        other.control.inspect()
+        other.conf.update(broker_url="memory://", windrow_tasks=["moved_*"])
+        other.send_task("stays")
+        self.assertEqual((self.on_broker(), self.sent), (["stays"], []))
+
+    def test_state_in_the_old_backend_does_not_hide_a_result(self):
+        self.app.backend.store_result("chosen and marked", None, "SENT")
+        self.assertEqual(self.app.AsyncResult("chosen and marked").state, "SUCCESS")
+        self.assertEqual(self.app.AsyncResult("chosen and marked").get(timeout=5), 7)
+
+    def test_wait_finds_a_task_that_windrow_reports_later(self):
+        self.enterContext(mock.patch.object(_beside, "_TURN", 0.001))
+        self.enterContext(mock.patch.object(_server, "exists", side_effect=[False] * 9 + [True] * 9))
+        self.assertEqual(self.app.AsyncResult("chosen").get(timeout=5, interval=0.001), 7)
+
+    def test_beat_stops_if_the_upload_has_its_schedules(self):
+        self.app.windrow_uploaded = (float("inf"), {"stays": _server.Uploaded("side", False, frozenset(["hourly"]))})
+        with self.assertRaisesRegex(SystemExit, "pushed with windrow_beat"):
+            signals.beat_init.send(sender=mock.Mock(app=self.app))
+
+    def test_upload_names_doubtful_settings(self):
+        self.app.conf.update(windrow_tasks=["moved"], task_always_eager=True, task_queue_max_priority=100)
+        self.assertRegex(" ".join(_manifest.warnings(self.app)), "'moved' in windrow_tasks.*task_always_eager.*up to 100")
+
+    def test_earlier_calls_can_be_with_celery_after_all_tasks_have_moved(self):
+        self.app.conf.update(broker_url="redis://broker", windrow_tasks=["*"])
+        self.enterContext(mock.patch.object(_attempt, "current", _attempt.Attempt("own")))
+        self.enterContext(mock.patch.object(_refusal, "failure", None))
+        self.assertRaisesRegex(Fatal, "revokes task old.*windrow_beat", self.app.control.revoke, "old")
 
     def test_inspect_lists_both(self):
         self.enterContext(mock.patch("celery.app.control.Control.broadcast", return_value=[{"old": []}]))
@@ -420,7 +452,7 @@ class SideBySide(unittest.TestCase):
         self.addCleanup(self.on_broker)
         self.enterContext(mock.patch.object(_server, "request", side_effect=OperationalError))
         with mock.patch("celery.app.control.Control.broadcast") as broadcast:
-            self.stays.delay(1).revoke()
+            (self.stays.s(1) | self.one.s()).delay().revoke()
             self.assertRaises(OperationalError, self.app.control.revoke, "may have moved")
         self.assertEqual(broadcast.call_count, 2)
 
@@ -446,7 +478,12 @@ class SideBySide(unittest.TestCase):
     def test_moved_task_cannot_use_one_that_stays(self):
         self.enterContext(mock.patch.object(_attempt, "current", _attempt.Attempt("own")))
         self.enterContext(mock.patch.object(_refusal, "failure", None))
+        _attempt.current.in_function = True
         for use, problem in [
+            (self.stays.s(1).set(parent_id="own").delay, "starts stays"),
+            (self.app.AsyncResult("old").forget, "forgets task old"),
+            (lambda: self.app.GroupResult.restore("old", app=self.app), "restores group old"),
+            (lambda: self.app.backend.store_result("old", 1, "PROGRESS"), "stores a state for task old"),
             (self.stays.s(1).delay, "starts stays"),
             ((self.one.s(1) | self.stays.s()).delay, "starts stays"),
             (lambda: self.app.AsyncResult("old").state, "reads task old"),

@@ -23,6 +23,8 @@ class Attempt:
         """The id that the task has in Celery."""
         self.in_graph = False
         """Whether the task is a step of a canvas that the server has as a whole."""
+        self.in_function = False
+        """Whether the function of the task is running. Before and after it, Celery's tracer does."""
         self.continues_canvas = False
         """Whether the task has received the rest of a canvas, which it must send."""
         self.last: tuple[str, Any, str | None] | None = None

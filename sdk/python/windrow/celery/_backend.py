@@ -68,7 +68,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         task = _server.task(self.app, id, wait)
         meta = self._meta(id, task)
         if "id" not in task and meta["status"] == states.PENDING:
-            _migration.check_unknown(self.app, "reads", id)
+            _migration.check_unknown(self.app, "reads task", id)
         if self.app.conf.result_extended and "id" in task:
             meta.update(self._extended(task))
         if task.get("ignore_result") and not wait and not self._stores(task, meta["status"]):
@@ -289,6 +289,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
         """Deletes the result of a task."""
         _store.delete(self.app, _store.key("task-meta", task_id))
         task = _server.task(self.app, task_id)
+        if "id" not in task:
+            _migration.check_unknown(self.app, "forgets task", task_id)
         if not task.get("finished_at"):
             return
         path = _server.path(task["id"])
@@ -307,6 +309,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
 
     def _restore_group(self, group_id: str) -> Any:
         stored = _store.get(self.app, _store.key("group", group_id))
+        if not stored:
+            _migration.check_unknown(self.app, "restores group", group_id)
         return stored and {"result": result_from_tuple(stored.value, self.app)}
 
     def _delete_group(self, group_id: str) -> None:

@@ -5,17 +5,22 @@ from __future__ import annotations
 import collections
 import contextlib
 import contextvars
+import logging
+import math
 import threading
+import time
+from collections.abc import Iterator
 from typing import Any
 
 from celery import states
 from celery.app.control import Control as BrokerControl
 from celery.app.control import Inspect as BrokerInspect
 from celery.exceptions import ImproperlyConfigured
-from celery.result import GroupResult
+from celery.exceptions import TimeoutError as ResultTimeout
 from kombu.exceptions import OperationalError
 
-from . import _attempt, _migration, _server
+from .._tasks._client import APIError
+from . import _attempt, _migration, _names, _server
 from ._backend import Backend
 from ._control import Control, listed
 from ._inspect import Inspect
@@ -26,17 +31,29 @@ PARTS = ("root_id", "parent_id", "group_id", "chord", "chain", "retries")
 
 BROKER, MESSAGES = "broker", "messages"
 
+_TURN = 1.0  # seconds for which a program waits for the broker's backend, before it asks Windrow again
+_ENDED = (states.SUCCESS, states.FAILURE)  # workers also store REVOKED for tasks that they have never seen
+
 way = contextvars.ContextVar("windrow_way", default="")
 """Where Celery's own code sends the calls of the current canvas: to the BROKER, or to Windrow as MESSAGES."""
 
 
 _sent_to_broker: collections.deque[str] = collections.deque(maxlen=10_000)
-"""The ids of the latest tasks that this process has sent to the broker. Revoking one of them does not need Windrow."""
+"""The ids of the latest tasks that this process has sent to the broker. Reading or revoking one of them does not need Windrow."""
+
+
+def on_way(chosen: str, send: Any, *args: Any, **options: Any) -> Any:
+    """Lets Celery's own code send a call or canvas, all of whose parts take the same way."""
+    token = way.set(chosen)
+    try:
+        return send(*args, **options)
+    finally:
+        way.reset(token)
 
 
 def has_moved(app: Any, signature: Any, options: dict[str, Any]) -> bool:
     """Reports whether a task or canvas runs on Windrow. A canvas moves when all of its tasks have moved."""
-    migration = _migration.of(app)
+    migration = _migration.freeze(app)
     if migration.lacks_list:
         raise ImproperlyConfigured(_migration.missing_list(app))
     if not migration.uses_broker or way.get() == MESSAGES:
@@ -48,7 +65,10 @@ def has_moved(app: Any, signature: Any, options: dict[str, Any]) -> bool:
 
 def check_start(app: Any, signature: Any, options: dict[str, Any]) -> None:
     """Fails an attempt that starts a task that stays. Canvases and retries that have begun on Windrow end there."""
-    if _migration.of(app).is_partial and not way.get() and not _continues(signature, options):
+    attempt = _attempt.current
+    if not attempt or not _migration.of(app).is_partial or way.get() or options.get("task_id") == attempt.id:
+        return
+    if attempt.in_function or not _continues(signature, options):
         _migration.check_start(app, task_names(app, signature))
 
 
@@ -63,25 +83,32 @@ def task_names(app: Any, signature: Any) -> list[str]:
     return plan.names
 
 
-def broker_result(result: Any) -> Any:
-    """Notes that the task of a result was sent to the broker."""
-    _sent_to_broker.append(result.id)
+def broker_results(result: Any) -> Any:
+    """Notes that a task or canvas was sent to the broker."""
+    _sent_to_broker.extend(one.id for one in _parts(result))
     return result
 
 
 def moved_results(app: Any, result: Any) -> Any:
     """Lets the results of a canvas that has moved use Windrow, also for steps that were not sent yet."""
-    attempt = _attempt.current
-    is_needed = _migration.of(app).is_partial if attempt else hasattr(app.backend, "windrow")
-    waiting = [result] if is_needed else []
-    while waiting:
-        if (one := waiting.pop()) is not None:
-            waiting += [one.parent, *getattr(one, "results", ())]
-            if attempt:
-                attempt.started.add(one.id)
-            elif not hasattr(one, "results"):
+    if attempt := _attempt.current:
+        if _migration.of(app).has_workers:
+            attempt.started.update(one.id for one in _parts(result))
+    elif hasattr(app.backend, "windrow"):
+        for one in _parts(result):
+            if not hasattr(one, "results"):
                 one.backend = app.backend.windrow
     return result
+
+
+def _parts(*results: Any) -> Iterator[Any]:
+    """Yields results, those of the steps before them, and the members of groups."""
+    waiting, seen = list(results), set()
+    while waiting:
+        if (one := waiting.pop()) is not None and id(one) not in seen:
+            seen.add(id(one))
+            waiting += [one.parent, *getattr(one, "results", ())]
+            yield one
 
 
 def backend(app: Any, broker_backend: Any) -> Any:
@@ -111,23 +138,46 @@ class _Results:
 
     def get_task_meta(self, task_id: str, cache: bool = True) -> Any:
         meta = super().get_task_meta(task_id, cache)  # type: ignore[misc]
-        if meta["status"] == states.PENDING and self._has_moved(task_id):
-            return self.windrow.get_task_meta(task_id, cache)
-        return meta
+        if meta["status"] in _ENDED or not self._has_moved(task_id):
+            return meta
+        moved = self.windrow.get_task_meta(task_id, cache)
+        return meta if moved["status"] == states.PENDING else moved  # programs store states such as SENT
 
-    def wait_for_pending(self, result: Any, *args: Any, **options: Any) -> Any:
-        pending = super().get_task_meta(result.id)["status"] == states.PENDING  # type: ignore[misc]
-        if pending and self._has_moved(result.id):
-            result.backend = self.windrow
-            return self.windrow.wait_for_pending(result, *args, **options)
-        return super().wait_for_pending(result, *args, **options)  # type: ignore[misc]
+    def wait_for_pending(self, result: Any, timeout: float | None = None, **options: Any) -> Any:
+        """Waits for a task in both systems. Windrow can be down now, or receive it later as a step of a chain."""
+        if result.id in _sent_to_broker:
+            return super().wait_for_pending(result, timeout=timeout, **options)  # type: ignore[misc]
+        end = time.monotonic() + (timeout or math.inf)
+        while not self._follow(result):
+            try:
+                return super().wait_for_pending(result, timeout=min(_TURN, _left(end)), **options)  # type: ignore[misc]
+            except ResultTimeout:
+                has_raised_it = any(getattr(one, "_cache", None) and one.failed() for one in _parts(result))
+                if has_raised_it or time.monotonic() >= end:
+                    raise
+        return self.windrow.wait_for_pending(result, timeout=timeout and _left(end), **options)
+
+    def _follow(self, result: Any) -> bool:
+        """Lets a result that was made from an id use Windrow if its task has moved, and reports whether it has."""
+        if result.backend is not self.windrow and result.id not in _sent_to_broker:
+            state = super().get_task_meta(result.id)["status"]  # type: ignore[misc]
+            if state not in _ENDED and self._has_moved(result.id):
+                result.backend = self.windrow
+        return result.backend is self.windrow
+
+    def restore_group(self, group_id: str, cache: bool = True) -> Any:
+        found = super().restore_group(group_id, cache)  # type: ignore[misc]
+        if found is None and way.get() != BROKER:
+            return self.windrow.restore_group(group_id, cache)
+        return found
+
+    def on_chord_part_return(self, *args: Any, **options: Any) -> Any:
+        """Continues a chord of Celery's workers, which must not depend on Windrow."""
+        return on_way(BROKER, super().on_chord_part_return, *args, **options)  # type: ignore[misc]
 
     def iter_native(self, result: Any, timeout: float | None = None, *args: Any, **options: Any) -> Any:
-        """Yields the results of a group. Those of other sets are read one by one, because both systems can have some."""
-        for member in () if isinstance(result, GroupResult) else result.results:  # a program has made them from ids
-            if member.backend is not self.windrow and self._has_moved(member.id):
-                member.backend = self.windrow
-        places = {getattr(member, "backend", None) is self.windrow for member in result.results}
+        """Yields the results of a set. If both systems have some, it reads them one by one."""
+        places = {self._follow(one) for one in _parts(*result.results) if not hasattr(one, "results")}
         if places == {True}:
             yield from self.windrow.iter_native(result, timeout, *args, **options)
         elif places == {False}:
@@ -140,11 +190,15 @@ class _Results:
     def forget(self, task_id: str) -> None:
         if self._has_moved(task_id):
             self.windrow.forget(task_id)
-        else:
-            super().forget(task_id)  # type: ignore[misc]
+        super().forget(task_id)  # type: ignore[misc]
 
     def _has_moved(self, task_id: str) -> bool:
-        return _server.exists(self.windrow.app, task_id)
+        return task_id not in _sent_to_broker and _server.exists(self.windrow.app, task_id)
+
+
+def _left(end: float) -> float:
+    """Returns the seconds until a time. For Celery, a timeout of 0 means none."""
+    return max(end - time.monotonic(), 0.001)
 
 
 class BothInspect(BrokerInspect):  # type: ignore[misc]
@@ -193,18 +247,39 @@ def prepare_beat(sender: Any, **_: Any) -> None:
         raise SystemExit(
             "windrow_beat is set, so Windrow runs the periodic tasks: do not start beat, or they run twice"
         )
+    if problem := _uploaded_schedules(sender.app):
+        raise SystemExit(problem)
     scheduler = sender.scheduler
     kind = type(scheduler)
     sends_as_usual = kind.apply_entry is Scheduler.apply_entry and kind.apply_async is Scheduler.apply_async
-    if not (migration.is_partial and sends_as_usual):
+    if not sends_as_usual:
         return
     stateless = Scheduler(sender.app, lazy=True)  # the real one would write its store from the other thread
+
+    def send_moved(entry: Any) -> None:
+        if problem := _uploaded_schedules(sender.app):
+            logging.getLogger("celery.beat").error("%s was not sent: %s", entry.name, problem)
+        else:
+            stateless.apply_entry(entry)
 
     def apply_entry(entry: Any, producer: Any = None) -> None:
         if migration.stays(entry.task):
             kind.apply_entry(scheduler, entry, producer)
         else:
             scheduler._tasks_since_sync += 1
-            threading.Thread(target=stateless.apply_entry, args=(entry,)).start()
+            threading.Thread(target=send_moved, args=(entry,)).start()
 
     scheduler.apply_entry = apply_entry
+
+
+def _uploaded_schedules(app: Any) -> str:
+    """Returns a message if Windrow runs the application's periodic tasks, or "". The upload can have other settings than beat."""
+    names = {_names.database_beat(app), *(_names.schedule(str(name)) for name in app.conf.beat_schedule or ())}
+    with contextlib.suppress(APIError, OperationalError):  # beat must work while Windrow is down
+        for task, found in _server.uploaded(app, max_age=1, retry_for=0).items():
+            if task in app.tasks and names & found.schedules:
+                return (
+                    f"the module {found.module} was pushed with windrow_beat, so periodic tasks would run twice:"
+                    " stop beat, or push again without that setting"
+                )
+    return ""

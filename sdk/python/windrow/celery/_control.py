@@ -50,7 +50,7 @@ class Control(control.Control):  # type: ignore[misc]
         app = self.app
         task = _server.task(app, id)
         if "id" not in task:
-            _migration.check_unknown(app, "revokes", id)
+            _migration.check_unknown(app, "revokes task", id)
         if (
             "id" not in task or task["state"] == "skipped"
         ):  # it can be sent later, as a step of a chain or a replacement

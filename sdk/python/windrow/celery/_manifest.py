@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import functools
 import inspect
 import json
@@ -139,8 +140,7 @@ def _describe(app: Any, task: Any) -> dict[str, Any]:
     }
     if (name := queue(app, task)) not in ("", app.conf.task_default_queue):
         defaults["queue"] = _names.queue(name, app.conf.task_default_queue)
-    if task.priority is not None or _migration.of(app).zero_is_first:  # Redis gives 0 to a task without one
-        defaults["priority"] = _options.priority(app, task.priority or 0)
+    defaults.update(_options.priority_option(app, task.priority))
     if not app.conf.worker_disable_rate_limits and (limit := _rate(task.rate_limit)):
         defaults["rate_limit"] = limit
     if task.throws:
@@ -255,16 +255,12 @@ def _own_schedules(app: Any) -> list[dict[str, Any]]:
     """Returns the schedule that runs django-celery-beat, or the entry that beat adds for a backend whose results do not expire."""
     if _beat.database_scheduler(app):
         call = {"task": f".{BEAT}", "priority": 9, "result_ttl": "10m"}
-        return [{"name": _beat_name(app), "every": _beat.interval(app), "overlap": "buffer", **call}]
+        return [{"name": _names.database_beat(app), "every": _beat.interval(app), "overlap": "buffer", **call}]
     expires = app.conf.result_expires and _migration.of(app).moves_beat
     if expires and not app.backend.supports_autoexpire and "celery.backend_cleanup" not in app.conf.beat_schedule:
         name = _names.schedule(f"celery.backend_cleanup.{app.main}")
         return [{"name": name, "cron": "0 4 * * *", "timezone": str(app.timezone), "task": ".celery.backend_cleanup"}]
     return []
-
-
-def _beat_name(app: Any) -> str:
-    return _names.schedule(f"django-celery-beat.{app.main}")
 
 
 def warnings(app: Any) -> list[str]:
@@ -273,7 +269,7 @@ def warnings(app: Any) -> list[str]:
     scheduler, is_usual = _beat.database_scheduler(app), "celery.beat" in str(app.conf.beat_scheduler)
     if scheduler and is_usual and app.conf.get("windrow_database_beat") is None:
         found.append(
-            f"django_celery_beat is installed, so the schedule {_beat_name(app)} runs the periodic tasks in Django's admin. If your beat"
+            f"django_celery_beat is installed, so the schedule {_names.database_beat(app)} runs the periodic tasks in Django's admin. If your beat"
             " does not use its scheduler, set app.conf.windrow_database_beat = False"
         )
     if _migration.of(app).moves_beat and not (scheduler or is_usual or app.conf.get("windrow_database_beat") is False):
@@ -297,6 +293,14 @@ def _migration_warnings(app: Any) -> Iterator[str]:
     migration = _migration.of(app)
     if migration.lacks_list:
         yield _migration.missing_list(app)
+    for pattern in migration.patterns or ():
+        if not fnmatch.filter(app.tasks, pattern):
+            yield f"{pattern!r} in windrow_tasks matches no task of this application: use full task names"
+    if app.conf.task_always_eager:
+        yield (
+            "task_always_eager is set, so subtasks run inside their parent and ignore countdown and eta. If your workers"
+            " have other settings, add their variables to [tool.windrow.env]"
+        )
     if not migration.moves_beat and (app.conf.beat_schedule or _beat.has_database_entries()):
         setting = _migration.advice(app, "windrow_beat", "True")
         yield f"the periodic tasks stay with Celery's beat. To let Windrow run them, stop beat, set {setting} and push again"
@@ -304,6 +308,16 @@ def _migration_warnings(app: Any) -> Iterator[str]:
     if not is_order_known and any(task.priority is not None for task in own(app)):
         setting = _migration.advice(app, "windrow_priority_zero_first", "True")
         yield f"the settings name no broker, so priority 9 runs first. If your priorities were written for Redis, set {setting}"
+    if not migration.zero_is_first and (highest := _highest_priority(app)) > 9:
+        yield f"the application has priorities up to {highest}, but those above 9 count as 9: use 0 to 9 to keep their order"
+
+
+def _highest_priority(app: Any) -> int:
+    """Returns the highest priority that a task has or a queue accepts."""
+    found = [app.conf.task_queue_max_priority, *(task.priority for task in own(app))]
+    for one in app.amqp.queues.values():
+        found += [one.max_priority, (one.queue_arguments or {}).get("x-max-priority")]
+    return max(int(priority or 0) for priority in found)
 
 
 def entry(app: Any, name: str, given: dict[str, Any]) -> dict[str, Any]:

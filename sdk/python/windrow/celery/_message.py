@@ -93,7 +93,7 @@ class Producer:
         form.update(_options.limits(*(headers.get("timelimit") or (None, None))))
         stamps = headers.get("stamps") or {}
         others = {
-            "priority": None if properties.get("priority") is None else _options.priority(app, properties["priority"]),
+            **_options.priority_option(app, properties.get("priority")),
             "ignore_result": headers.get("ignore_result") or None,
             "display_name": _options.display_name(headers.get("shadow") or (name if _names.task(name) != name else ""))
             or None,

@@ -36,8 +36,12 @@ class Migration:
     """Whether priority 0 runs first, as with Redis."""
 
     @property
+    def has_broker(self) -> bool:
+        return self.broker not in _NO_BROKERS
+
+    @property
     def lacks_list(self) -> bool:
-        return self.patterns is None and self.broker not in _NO_BROKERS
+        return self.patterns is None and self.has_broker
 
     @property
     def is_partial(self) -> bool:
@@ -51,16 +55,24 @@ class Migration:
             return self.lacks_list
         return self.is_partial or not (self.moves_beat or self.broker.startswith("windrow"))
 
+    @property
+    def has_workers(self) -> bool:
+        """Whether Celery's workers can have tasks: those that stay, or earlier calls of those that have moved."""
+        return self.is_partial or (self.has_broker and self.patterns is not None and not self.moves_beat)
+
     def stays(self, task: str) -> bool:
         """Reports whether a task still uses the broker."""
         return self.patterns is not None and not any(fnmatch.fnmatchcase(task, pattern) for pattern in self.patterns)
 
 
 def of(app: Any) -> Migration:
-    """Returns an application's settings. They are read only once, because each call needs them."""
-    found: Migration | None = app.__dict__.get("windrow_migration")
-    if found is None:
-        found = app.windrow_migration = _read(app.conf)
+    """Returns an application's settings. Until ``freeze``, the project can still be configuring it."""
+    return app.__dict__.get("windrow_migration") or _read(app.conf)
+
+
+def freeze(app: Any) -> Migration:
+    """Returns the settings of an application that has started to send or run tasks. Reading them for each call would be slow."""
+    found = app.windrow_migration = of(app)
     return found
 
 
@@ -105,23 +117,35 @@ def missing_list(app: Any) -> str:
 def check_start(app: Any, names: Iterable[str]) -> None:
     """Fails an attempt that starts a task that stays. The sandbox cannot reach the broker."""
     for name in filter(of(app).stays, names):
-        _refuse(f"this task starts {name}, which is not in windrow_tasks")
+        _refuse(app, f"this task starts {name}, which is not in windrow_tasks")
 
 
-def check_unknown(app: Any, verb: str, id: str) -> None:
-    """Fails an attempt whose code reads or revokes a task that Windrow does not know, if Celery's workers may have it."""
-    if _attempt.current and id not in _attempt.current.started:
-        check_reach(app, f"this task {verb} task {id}, which Windrow does not know and Celery's workers may have")
+def check_unknown(app: Any, action: str, id: str) -> None:
+    """Fails an attempt whose code uses an id that Windrow does not know, if Celery's workers may have it."""
+    attempt = _attempt.current
+    if attempt and of(app).has_workers and id not in attempt.started and is_task_calling():
+        _refuse(app, f"this task {action} {id}, which Windrow does not know and Celery's workers may have")
 
 
 def check_reach(app: Any, problem: str) -> None:
     """Fails an attempt whose own code needs an answer from Celery's workers, too."""
-    if not (_attempt.current and of(app).is_partial):
-        return
-    if any(package(frame.f_code.co_filename) is None for frame, _ in traceback.walk_stack(sys._getframe())):
-        _refuse(problem)
+    if of(app).is_partial and is_task_calling():
+        _refuse(app, problem)
 
 
-def _refuse(problem: str) -> None:
-    fix = "move both tasks and push again, or leave both with Celery"
+def is_task_calling() -> bool:
+    """Reports whether an attempt's task or one of the project's handlers is running, and not only Celery's tracer."""
+    if not _attempt.current:
+        return False
+    packages = (package(frame.f_code.co_filename) for frame, _ in traceback.walk_stack(sys._getframe()))
+    return _attempt.current.in_function or None in packages
+
+
+def _refuse(app: Any, problem: str) -> None:
+    if of(app).is_partial:
+        fix = "move both tasks and push again, or leave both with Celery"
+    else:
+        fix = (
+            f"when you have stopped Celery's workers and beat, set {advice(app, 'windrow_beat', 'True')} and push again"
+        )
     _refusal.stop(Fatal(f"{problem}. A task on Windrow cannot reach the broker: {fix}", type="task_not_moved"))

@@ -50,3 +50,8 @@ def _with_digest(name: str) -> str:
 def digest(name: Any) -> str:
     """Returns 32 hexadecimal digits that stand for a name."""
     return hashlib.sha256(str(name).encode("utf-8", "surrogatepass")).hexdigest()[:32]
+
+
+def database_beat(app: Any) -> str:
+    """Returns the name of the schedule that runs django-celery-beat."""
+    return schedule(f"django-celery-beat.{app.main}")

@@ -94,8 +94,7 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
         start = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=found["countdown"])
         options["eta"] = start.isoformat()
     found.update(limits(options.get("time_limit"), options.get("soft_time_limit")))
-    if "priority" in options:
-        found["priority"] = priority(app, options["priority"])
+    found.update(priority_option(app, options.get("priority")))
     if options.get("ignore_result"):
         found["ignore_result"] = True
     if options.get("shadow"):
@@ -105,6 +104,14 @@ def of(app: Any, signature: Any) -> dict[str, Any]:
     if stamped := options.get("stamped_headers"):
         found["labels"] = labels({name: options.get(name) for name in stamped})
     return found
+
+
+def priority_option(app: Any, value: Any) -> dict[str, int]:
+    """Returns the option for a priority or None. Brokers count a missing priority as 0, but Windrow as 5."""
+    migration = _migration.of(app)
+    if value is None and not (migration.has_broker or migration.zero_is_first):
+        return {}
+    return {"priority": priority(app, value or 0)}
 
 
 def priority(app: Any, value: Any) -> int:

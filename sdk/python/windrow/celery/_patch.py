@@ -95,15 +95,6 @@ def _submit(app: Any, signature: Any, is_canvas: bool, add_to_parent: bool) -> A
     return result
 
 
-def _on_way(way: str, send: Any, *args: Any, **options: Any) -> Any:
-    """Lets Celery's own code send a call or canvas, all of whose parts take the same way."""
-    token = _beside.way.set(way)
-    try:
-        return send(*args, **options)
-    finally:
-        _beside.way.reset(token)
-
-
 def _send_task(original: Any) -> Any:
     """Returns a replacement for Celery.send_task, through which all single tasks go."""
     is_wrapped = hasattr(original, "__wrapped__")  # for example by Sentry
@@ -114,7 +105,7 @@ def _send_task(original: Any) -> Any:
         is_valid = isinstance(args or (), (list, tuple)) and isinstance(kwargs or {}, dict)
         call = canvas.Signature(name, args if is_valid else (), kwargs if is_valid else {}, options, app=app)
         if not attempt and not _beside.has_moved(app, call, options):
-            return _beside.broker_result(original(app, name, args, kwargs, **options))
+            return _beside.broker_results(original(app, name, args, kwargs, **options))
         if attempt:
             _beside.check_start(app, call, options)
         is_own = attempt and options.get("task_id") == attempt.id
@@ -122,7 +113,9 @@ def _send_task(original: Any) -> Any:
             with contextlib.suppress(NeedsMessage):
                 return _result(_submit(app, call, False, options.get("add_to_parent", True)), options)
         options.update(producer=_message.Producer(app, options), publisher=None, connection=None)
-        return _beside.moved_results(app, _on_way(_beside.MESSAGES, original, app, name, args, kwargs, **options))
+        return _beside.moved_results(
+            app, _beside.on_way(_beside.MESSAGES, original, app, name, args, kwargs, **options)
+        )
 
     return send_task
 
@@ -146,17 +139,17 @@ def _apply_async(original: Any) -> Any:
             _beside.check_start(app, _whole(self, args, kwargs, options), options)
         if (
             not _attempt.current
-            and _migration.of(app).uses_broker
+            and _migration.freeze(app).uses_broker
             and not _beside.has_moved(app, _whole(self, args, kwargs, options), options)
         ):
-            return _on_way(_beside.BROKER, original, self, args, kwargs, **options)
+            return _beside.broker_results(_beside.on_way(_beside.BROKER, original, self, args, kwargs, **options))
         with contextlib.suppress(NeedsMessage):
             if not (_hooks.see_calls(app) or (_attempt.current and _attempt.current.continues_canvas)):
                 has_routes = bool(app.amqp.router.routes)
                 known = _OF_CHORDS if isinstance(self, canvas._chord) else _OF_OTHERS
                 _options.check({**options, "stamped_headers": None}, known if has_routes else known | {"route_name"})
                 return _submit(app, _whole(self, args, kwargs, options), True, options.get("add_to_parent", True))
-        return _beside.moved_results(app, _on_way(_beside.MESSAGES, original, self, args, kwargs, **options))
+        return _beside.moved_results(app, _beside.on_way(_beside.MESSAGES, original, self, args, kwargs, **options))
 
     return apply_async
 
@@ -201,7 +194,7 @@ def _on_replace(original: Any) -> Any:
                 "this replacement must be sent step by step: set app.conf.windrow_step_by_step = True"
             )
         try:
-            return _on_way(_beside.MESSAGES, original, self, signature)
+            return _beside.on_way(_beside.MESSAGES, original, self, signature)
         except Ignore:
             attempt.is_replaced_by_messages = True
             raise

@@ -11,7 +11,7 @@ from celery import states
 from .. import _errors
 from .._sandbox import _soft_limit
 from .._tasks import _host
-from . import _attempt, _children, _shortcuts, _values
+from . import _attempt, _beside, _children, _migration, _server, _shortcuts, _values
 from ._backend import Backend
 
 _MAX_PROGRESS = 60_000  # bytes
@@ -25,6 +25,7 @@ class Recorder(Backend):
     ) -> Any:
         attempt = _attempt.current
         if not attempt or task_id != attempt.id:
+            self._check_other(task_id, request)
             return super().store_result(task_id, result, state, traceback, request, **options)
         if state in states.READY_STATES:
             _soft_limit.stop()
@@ -41,6 +42,12 @@ class Recorder(Backend):
             with contextlib.suppress(_errors.SoftTimeout):  # the task has ended, and keeps its result
                 _host.ask(_host.PROGRESS, _children.report(children, attempt.progress))
         return result
+
+    def _check_other(self, id: str, request: Any) -> None:
+        """Fails an attempt that stores a state for a task of Celery's workers, whose callers would never see it."""
+        is_own = not id or getattr(request, "is_eager", False) or _beside.way.get()  # a hook marks what is being sent
+        if not is_own and _migration.of(self.app).has_workers and not _server.exists(self.app, id):
+            _migration.check_unknown(self.app, "stores a state for task", id)
 
     def publish(self, task_id: str, result: Any, state: str, traceback: Any = None) -> None:
         """Stores a state that the outcome of an attempt cannot hold."""

@@ -68,6 +68,7 @@ def load(entry: str) -> None:
     _sentry.prepare()
     _databases.prepare()
     app.finalize(auto=True)
+    _migration.freeze(app)
     _models.install()
     _preload(app)
     _set_up_logging(app)
@@ -81,7 +82,7 @@ def load(entry: str) -> None:
     _worker = Worker(app, [_manifest.queue(app, task) for task in _manifest.own(app)])
     for task in app.tasks.values():
         task.__trace__ = trace.build_tracer(task.name, task, app=app)  # which Sentry replaces
-        check_before_success(task.__trace__)
+        check_before_success(task)
     _set_task_join_will_block(True)
     _warm()
     if _databases.hosts:

@@ -71,6 +71,8 @@ class Uploaded(NamedTuple):
 
     module: str
     step_by_step: bool
+    schedules: frozenset[str] = frozenset()
+    """The names of the module's schedules."""
 
 
 def uploaded(app: Any, max_age: float = _LIST_AGE, **options: Any) -> dict[str, Uploaded]:
@@ -80,10 +82,13 @@ def uploaded(app: Any, max_age: float = _LIST_AGE, **options: Any) -> dict[str, 
     if read_at is None or time.monotonic() - read_at >= max_age:
         found = {}
         for module in request(app, "GET", "/v1/modules?limit=1000", **options)["items"]:
+            schedules = frozenset(schedule["name"] for schedule in module.get("schedules", ()))
             for task in module["tasks"]:
                 notes = (task.get("params") or {}).get(NOTES, {})
                 if task.get("full_name"):
-                    found[notes.get("name", task["name"])] = Uploaded(module["name"], notes.get("step_by_step", False))
+                    found[notes.get("name", task["name"])] = Uploaded(
+                        module["name"], notes.get("step_by_step", False), schedules
+                    )
         app.windrow_uploaded = (time.monotonic(), found)
     return found
 

@@ -381,12 +381,12 @@ class Worker:
             )
 
 
-def check_before_success(tracer: Any) -> None:
+def check_before_success(task: Any) -> None:
     """Lets a task raise the failure that the sandbox has found. The tracer would otherwise store a success, and send the next step.
 
     Celery has no hook between a task's return and these. A tracer of the project's own stays as it is.
     """
-    tracer = inspect.unwrap(tracer)
+    tracer = inspect.unwrap(task.__trace__)
     if not inspect.isfunction(tracer) or not (
         cell := dict(zip(tracer.__code__.co_freevars, tracer.__closure__ or ())).get("fun")
     ):
@@ -394,11 +394,16 @@ def check_before_success(tracer: Any) -> None:
     function = cell.cell_contents
 
     def checked(*args: Any, **kwargs: Any) -> Any:
+        attempt = _attempt.current
+        assert attempt
+        attempt.in_function = task.name != "celery.chord_unlock"  # it reads steps that were not sent yet
         try:
             result = function(*args, **kwargs)
         except Exception:
             _refusal.stop_if_refused()  # a compiled driver has reported it as an outage
             raise
+        finally:
+            attempt.in_function = False
         if _refusal.in_attempt:
             for check in (*_refusal.final_checks, _leftovers.check):
                 check()
