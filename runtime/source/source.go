@@ -82,6 +82,8 @@ type Airflow struct {
 	Folder string `json:"folder"`
 	// File is set if only this file is imported. Its error then refuses the upload.
 	File string `json:"file,omitempty"`
+	// Withheld names the environment variables that the project's Airflow has, and that Env lacks. Code that reads one fails.
+	Withheld []string `json:"withheld,omitempty"`
 }
 
 // References returns the part of Env that refers to secrets or variables, which only a cluster has.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -20,108 +22,163 @@ type airflowSetup struct {
 	packages []string // requirements
 	env      map[string]variable
 	mounts   map[string]string // see container
+	files    []string          // that describe it, and so can contain its credentials
 }
 
+// plainRequirement matches an argument of pip that is a package, with extras and versions.
+var plainRequirement = regexp.MustCompile(`^[A-Za-z][\w-]*(?:\[[\w,.-]*\])?(?:[<>=!~]=?[\w.*,<>=!~]+)?$`)
+
+// The places of the files that describe an installation, the most likely first.
 var (
-	// airflowImage matches the version in the name of Airflow's image.
-	airflowImage = regexp.MustCompile(`/airflow:(?:slim-)?(\d+(?:\.\d+)+)`)
-	// astroImage matches the image of Astronomer. Its names for Airflow 3 start with that version.
-	astroImage = regexp.MustCompile(`astronomer/astro-runtime:\d|/runtime:(3\.\d+)-`)
-	// plainRequirement matches an argument of pip that is a package, with extras and versions.
-	plainRequirement = regexp.MustCompile(`^[A-Za-z][\w-]*(?:\[[\w,.-]*\])?(?:[<>=!~]=?[\w.*,<>=!~]+)?$`)
+	composePatterns = []string{"compose.y*ml", "docker-compose.y*ml", "*compose.y*ml", "docker/*compose.y*ml", "compose.*.y*ml", "compose-*.y*ml",
+		"docker-compose*.y*ml", "docker/*compose*.y*ml"}
+	dockerfilePatterns = []string{"Dockerfile", "Dockerfile.airflow", "docker/Dockerfile", "*/airflow/Dockerfile"}
+	configPatterns     = []string{"airflow.cfg", "config/airflow.cfg"}
 )
 
-// setupFiles returns the Compose files and Dockerfiles of a folder. Earlier ones override later ones.
-func setupFiles(dir string) (files []string) {
-	patterns := []string{"*compose.override.y*ml", "*compose.y*ml", "docker/*compose.y*ml", "Dockerfile", "docker/Dockerfile", "*/airflow/Dockerfile"}
+// glob returns the files in a folder that match one of some patterns, each once.
+func glob(dir string, patterns ...string) (files []string) {
 	for _, pattern := range patterns {
-		found, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // a folder whose name is no valid pattern has none
-		files = append(files, found...)
+		names, _ := fs.Glob(os.DirFS(dir), pattern) // an invalid pattern matches nothing
+		for _, name := range names {
+			if file := filepath.Join(dir, filepath.FromSlash(name)); !slices.Contains(files, file) {
+				files = append(files, file)
+			}
+		}
 	}
 	return files
 }
 
+// setupFiles returns the Compose files and Dockerfiles of a folder.
+func setupFiles(dir string) []string {
+	return glob(dir, slices.Concat(composePatterns, dockerfilePatterns)...)
+}
+
 // readAirflowSetup reads the files of some folders that describe the container in which Airflow runs tasks.
 func readAirflowSetup(dirs []string, note func(string)) (airflowSetup, error) {
-	s := airflowSetup{env: map[string]variable{}, mounts: map[string]string{}}
-	var files, configs []string
+	var composeFiles, dockerfiles, configs []string
 	for i, dir := range dirs {
 		if !slices.Contains(dirs[:i], dir) {
-			files = append(files, setupFiles(dir)...)
-			configs = append(configs, filepath.Join(dir, "airflow.cfg"), filepath.Join(dir, "config", "airflow.cfg"))
+			composeFiles = append(composeFiles, glob(dir, composePatterns...)...)
+			dockerfiles = append(dockerfiles, glob(dir, dockerfilePatterns...)...)
+			configs = append(configs, glob(dir, configPatterns...)...)
 		}
 	}
-	for _, file := range files {
-		c, err := readWorker(file)
+	s := airflowSetup{env: map[string]variable{}, mounts: map[string]string{}}
+	worker, err := s.findWorker(composeFiles, note)
+	if err != nil {
+		return s, err
+	}
+	s.add(&worker)
+	for _, file := range dockerfiles {
+		text, err := readSmall(file)
 		if err != nil {
-			return s, fmt.Errorf("%s: %w", file, err)
+			return s, fmt.Errorf("read %s: %w", file, err)
 		}
-		if c.inherits {
-			note(fmt.Sprintf("%s: the variables that %s gets through extends are not read: set them in [tool.windrow.env]", file, c.name))
-		}
-		s.add(&c)
-	}
-	for _, file := range configs {
-		if text, err := readSmall(file); err == nil { // most projects have none
-			env, err := parseAirflowConfig(text)
-			if err != nil {
-				return s, fmt.Errorf("%s: %w", file, err)
-			}
-			note(file + ": only the settings that change the behavior of DAGs are used. If your code reads others, set them in [tool.windrow.env]")
-			s.add(&container{env: env})
+		if c := parseDockerfile(text, nil, ""); !worker.isBuilt && c.runsAirflow() {
+			s.add(&c)
 		}
 	}
 	s.home = cmp.Or(s.env["AIRFLOW_HOME"].value, s.home)
+	if mounted := s.mounted(cmp.Or(s.env["AIRFLOW_CONFIG"].value, cmp.Or(s.home, airflowHomes[0])+"/airflow.cfg")); mounted != "" {
+		configs = slices.Insert(configs, 0, mounted)
+	}
+	for _, file := range configs {
+		if text, err := readSmall(file); err == nil { // Airflow creates a missing one
+			env, err := parseAirflowConfig(text)
+			if err != nil {
+				return s, fmt.Errorf("read %s: %w", file, err)
+			}
+			s.add(&container{env: env})
+		}
+	}
+	s.files = slices.Concat(s.files, composeFiles, dockerfiles, configs)
 	if !path.IsAbs(s.home) || s.home == "/app" { // the sandbox has its packages there
 		s.home = ""
 	}
 	return s, nil
 }
 
-// readWorker returns the container of a file in which Airflow runs tasks. It is empty if the file has none.
-func readWorker(file string) (container, error) {
-	text, err := readSmall(file)
-	if err != nil {
-		return container{}, err
-	}
-	var all []container
-	if filepath.Base(file) == "Dockerfile" {
-		all = append(all, parseDockerfile(text, map[string]string{"AIRFLOW_HOME": airflowHomes[0]}))
-	} else {
-		all, err = parseCompose(text, filepath.Dir(file))
-	}
-	all = slices.DeleteFunc(all, func(c container) bool { return !c.runsAirflow() })
-	for _, role := range []string{"worker", "scheduler", ""} {
-		if i := slices.IndexFunc(all, func(c container) bool { return strings.Contains(c.name, role) }); i >= 0 {
-			return all[i], nil
+// findWorker returns the container in which Airflow runs tasks, from the first Compose file that has one. It names the files that it leaves unread.
+func (s *airflowSetup) findWorker(files []string, note func(string)) (container, error) {
+	for _, file := range files {
+		all, read, err := readCompose(file)
+		if err != nil {
+			return container{}, err
 		}
+		s.files = append(s.files, read...)
+		if all = slices.DeleteFunc(all, func(c container) bool { return !c.runsAirflow() }); len(all) == 0 {
+			continue
+		}
+		worker := slices.MaxFunc(all, func(a, b container) int { return cmp.Compare(a.rank(), b.rank()) })
+		text := fmt.Sprintf("tasks get the environment of the service %s in %s", worker.name, file)
+		others := slices.DeleteFunc(slices.Clone(files), func(other string) bool { return slices.Contains(s.files, other) })
+		if unread := slices.Concat(worker.unread, others); len(unread) > 0 {
+			text += ". If they also need the variables in these files, set them in [tool.windrow.env]: " + strings.Join(unread, ", ")
+		}
+		note(text)
+		return worker, nil
 	}
-	return container{}, err
+	return container{}, nil
+}
+
+// rank returns a higher number for a container that is more likely to run Airflow's tasks. Other services can share its variables.
+func (c *container) rank() int {
+	roles := []string{"scheduler", "worker"}
+	rank := 1 + slices.IndexFunc(roles, func(role string) bool { return strings.Contains(c.name, role) })
+	if c.hasAirflow() {
+		rank += 1 + len(roles)
+	}
+	return rank
 }
 
 func (c *container) runsAirflow() bool {
 	for name := range c.env { // order: any will do
-		if strings.HasPrefix(name, settingPrefix) {
+		if strings.HasPrefix(name, settingPrefix) || name == "AIRFLOW_HOME" {
 			return true
 		}
 	}
-	return strings.Contains(cmp.Or(c.image, c.name), "airflow") || astroImage.MatchString(c.image)
+	return c.hasAirflow()
+}
+
+// hasAirflow reports whether the image seems to contain Airflow.
+func (c *container) hasAirflow() bool {
+	version, _ := c.airflowImage()
+	isOwnImage := c.isBuilt || c.image == ""
+	return version != "" || strings.Contains(c.image, "airflow") || isOwnImage && strings.Contains(c.name, "airflow")
+}
+
+// airflowImage returns the version of Airflow in the image, and its home if that is unusual. Each is "" if it is unknown.
+func (c *container) airflowImage() (version, home string) {
+	name, tag := c.imageTag()
+	number, _, _ := strings.Cut(strings.TrimPrefix(tag, "slim-"), "-")
+	switch {
+	case name == "astro-runtime":
+		return "2", airflowHomes[1]
+	case name == "runtime" && strings.Contains(c.image, "astro"): // Astronomer's tags for Airflow 3 start with that version
+		return number, airflowHomes[1]
+	case name == "airflow" && finalVersion.MatchString(number):
+		return number, ""
+	}
+	return requiredAirflow(requirements{lines: c.packages}), ""
+}
+
+// mounted returns the path on this machine that a volume puts at a place in the container, or "".
+func (s *airflowSetup) mounted(place string) string {
+	for at := place; len(at) > 1; at = path.Dir(at) {
+		if dir := s.mounts[at]; dir != "" {
+			return filepath.Join(dir, filepath.FromSlash(strings.TrimPrefix(place, at)))
+		}
+	}
+	return ""
 }
 
 // add adds what no earlier file has set.
 func (s *airflowSetup) add(c *container) {
-	if m := airflowImage.FindStringSubmatch(c.image); m != nil {
-		s.version = cmp.Or(s.version, m[1])
-	} else if m := astroImage.FindStringSubmatch(c.image); m != nil {
-		s.version, s.home = cmp.Or(s.version, m[1], "2"), "/usr/local/airflow"
-	}
+	version, home := c.airflowImage()
+	s.version, s.home = cmp.Or(s.version, version), cmp.Or(s.home, home)
 	const atStart = "_PIP_ADDITIONAL_REQUIREMENTS" // the image installs them when it starts
-	for _, word := range slices.Concat(c.packages, strings.Fields(c.env[atStart].value)) {
-		word = strings.Trim(word, `"'`)
-		if plainRequirement.MatchString(word) && !slices.Contains(installers, nameOf(word)) {
-			s.packages = append(s.packages, word)
-		}
-	}
+	s.packages = slices.Concat(s.packages, c.packages, pipPackages(strings.Fields(c.env[atStart].value)))
 	for name, v := range c.env { // order: each is set alone
 		if _, isSet := s.env[name]; !isSet && name != atStart {
 			s.env[name] = v

@@ -135,6 +135,8 @@ func TestReadAirflowSetup_readsImages(t *testing.T) {
 		{"Dockerfile", "ARG V=2.8.1\nFROM --platform=x apache/airflow:${V} AS base\nFROM node\nRUN pip install no\nFROM base\nENV AIRFLOW_HOME /srv", "2.8.1 /srv []"},
 		{"docker-compose.yaml", "services:\n a:\n  image: ${NAME:-apache/airflow:3.1.0}\n  environment:\n  - _PIP_ADDITIONAL_REQUIREMENTS=${MORE:- tea}", "3.1.0  [tea]"},
 		{"Dockerfile", "FROM example.com/astronomer/astro-runtime:12.1.1", "2 /usr/local/airflow []"},
+		{"Dockerfile", "FROM python\nRUN pip -q install --target vendor apache-airflow==2.7.1 && pip install -i https://example.com private", "2.7.1  [apache-airflow==2.7.1]"},
+		{"Dockerfile", "FROM apache/airflow:2.9.0\nRUN <<END\npip install tea\nEND\nCOPY <<END a.py\nfrom a import b\nEND\nENV AIRFLOW_HOME=/srv", "2.9.0 /srv [tea]"},
 		{"Dockerfile", "FROM python\nRUN pip install tea", "  []"},
 	} {
 		s, _ := readSetup(t, map[string]string{x.file: x.text})
@@ -178,15 +180,67 @@ func TestAirflowSetup_takesOrNamesEachVariable(t *testing.T) {
 		"Dockerfile":  "FROM apache/airflow:2.9.2\nENV STAGE=test DATA=\"$AIRFLOW_HOME/my data\"",
 		"airflow.cfg": "[core]\n# default_timezone = utc\ndefault_timezone = Europe/Berlin\ndefault_task_retries =\nxcom_backend = airflow.models.xcom.BaseXCom"})
 	notes := ""
-	got, err := s.environment(map[string]any{"CHOSEN": "b"}, func(line string) { notes += line })
+	got, _, err := s.environment(map[string]any{"CHOSEN": "b"}, func(line string) { notes += line })
 	want := map[string]string{"AIRFLOW__CORE__MAX_ACTIVE_RUNS_PER_DAG": "1", "AIRFLOW__CORE__DEFAULT_TIMEZONE": "Europe/Berlin", "AIRFLOW_VAR_TARGET_SCHEMA": "live",
 		"STAGE": "production", "PRICE": `$1.10\n`, "EMPTY": "", "DATA": "/opt/airflow/my data", "PYTHONPATH": "/opt/airflow/helpers:/opt/airflow/outside"}
 	if err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
-	for name := range strings.FieldsSeq("AIRFLOW__CORE__FERNET_KEY AIRFLOW_CONN_DB WAREHOUSE OPTIONS REGION ZONE OWNER PASSED absent.env") {
+	for name := range strings.FieldsSeq("AIRFLOW__CORE__FERNET_KEY AIRFLOW_CONN_DB WAREHOUSE OPTIONS REGION ZONE OWNER PASSED") {
 		if !strings.Contains(notes, name) || strings.Contains(notes, "hidden") {
 			t.Errorf("the notes must name %s, but no value: %s", name, notes)
+		}
+	}
+}
+
+func TestAirflowSetup_followsDocker(t *testing.T) {
+	type files = map[string]string
+	const image = "FROM apache/airflow:2.9.2\n"
+	worker := func(fields string) string { return "services: {worker: {image: apache/airflow, " + fields + "}}" }
+	base := worker("environment: {A: base}")
+	for name, x := range map[string]struct {
+		files files
+		want  string // the variables that are taken, and those that are withheld
+	}{
+		"override":        {files{"compose.yml": base, "compose.override.yml": "services: {worker: {environment: [A=own]}}"}, "map[A:own] []"},
+		"another service": {files{"compose.yml": base, "compose.override.yml": "services: {airflow-web: {environment: [A=web]}}"}, "map[A:base] []"},
+		"another name":    {files{"docker-compose-local.yml": base}, "map[A:base] []"},
+		"extends":         {files{"compose.yml": worker("extends: {file: a/b.yml, service: worker}"), "a/b.yml": base}, "map[A:base] []"},
+		"include":         {files{"compose.yml": "include: [a/b.yml]", "a/b.yml": base}, "map[A:base] []"},
+		"build": {files{"compose.yml": worker("build: {context: a, dockerfile: b, target: c, args: [V=2]}"),
+			"a/b": "FROM apache/airflow AS c\nARG V=1\nENV A=$V\nFROM c\nENV A=3"}, "map[A:2] []"},
+		"a worker of Spark": {files{"compose.yml": "services: {a: {image: airflow}, worker: {image: spark, environment: [AIRFLOW__A__B=c]}}"}, "map[] []"},
+		"operators":         {files{"Dockerfile": image + `ENV A=a&b B=~/(c) C='$d' D="e\f" E=$(g)`}, `map[A:a&b B:~/(c) C:$d D:e\f] [E]`},
+		"unknown argument":  {files{"Dockerfile": image + "ARG STAGE\nENV A=/data/$STAGE B=b"}, "map[B:b] [A]"},
+		"renamed password":  {files{"Dockerfile": image + "ARG PASSWORD=tea\nENV A=$PASSWORD"}, "map[] [A]"},
+		"tokens":            {files{"compose.yml": worker("environment: [A=xoxb-12-a1b2c3d4e5, B=eu-west-1, DB_PSW=tea]")}, "map[B:eu-west-1] [A DB_PSW]"},
+		"longer path":       {files{"compose.yml": worker("environment: ['PYTHONPATH=$PYTHONPATH:/a']")}, "map[PYTHONPATH::/a] []"},
+		"mounted settings": {files{"compose.yml": worker("volumes: ['./a.cfg:/opt/airflow/airflow.cfg']"), "a.cfg": "[shop]\nstage = live\ntoken = a"},
+			"map[AIRFLOW__SHOP__STAGE:live] [AIRFLOW__SHOP__TOKEN]"},
+	} {
+		s, _ := readSetup(t, x.files)
+		taken, withheld, err := s.environment(nil, func(string) {})
+		if got := fmt.Sprint(taken, withheld); err != nil || got != x.want {
+			t.Errorf("%s: got %s, %v, want %s", name, got, err, x.want)
+		}
+	}
+}
+
+func TestDAGProject_leavesOutAndNamesItsSetup(t *testing.T) {
+	dir := write(t, map[string]string{"dags/a.py": dag, "config/airflow.cfg": "", "live.env": "", "Dockerfile": "", "compose.prod.yml": "",
+		"compose.yml": "services: {airflow: {env_file: [live.env, absent.env], volumes: ['./dags:/opt/airflow/dags', '/srv/in:/inbox']}}"})
+	notes := ""
+	note := func(line string) { notes += line }
+	s, err := readAirflowSetup([]string{dir}, note)
+	p, _ := findDAGs(t, dir)
+	p.removeSetup(&s)
+	p.noteVolumes(&s, note)
+	if err != nil || len(p.files) != 1 {
+		t.Errorf("got %v, %v", p.files, err)
+	}
+	for _, want := range []string{"absent.env", "compose.prod.yml", ": /inbox."} {
+		if !strings.Contains(notes, want) {
+			t.Errorf("the notes lack %s: %s", want, notes)
 		}
 	}
 }
@@ -231,10 +285,13 @@ func TestAirflowSetup_imagePinsPandas(t *testing.T) {
 func FuzzContainer(f *testing.F) {
 	f.Add(composeFile)
 	f.Add("ARG A=1\nFROM b:${A:=2} AS c\nENV D=${A:0:1} E=$(f)\nRUN pip install <(g) ~/h")
-	dir := f.TempDir()
-	f.Fuzz(func(_ *testing.T, text string) {
-		parseDockerfile([]byte(text), map[string]string{})
-		_, _ = parseCompose([]byte(text), dir)
+	file := filepath.Join(f.TempDir(), "compose.yml")
+	f.Fuzz(func(t *testing.T, text string) {
+		parseDockerfile([]byte(text), nil, "")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, _, _ = readCompose(file)
 		interpolate(text, nil)
 	})
 }

@@ -125,20 +125,22 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	if err != nil {
 		return nil, err
 	}
-	env, err := setup.environment(p.settings.Tool.Windrow.Env, o.note)
+	env, withheld, err := setup.environment(p.settings.Tool.Windrow.Env, o.note)
 	if err != nil {
 		return nil, err
 	}
 	if err := p.addImportPath(ctx, &setup, repositoryOf(slices.Min(places)), o.note); err != nil {
 		return nil, err
 	}
+	p.removeSetup(&setup)
+	p.noteVolumes(&setup, o.note)
 	version := cmp.Or(requiredAirflow(req), setup.version)
 	if p.settings.Tool.Windrow.Requirements == "" { // otherwise, the user has chosen the packages
 		for _, line := range setup.packages {
 			req.add(line)
 		}
 	}
-	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home)}
+	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home), Withheld: withheld}
 	code := p.code()
 	noteProviderPins(req, o.note)
 	req = code.complete(code.thaw(req, o.note))
@@ -160,16 +162,46 @@ func hasSettings(dir string) bool {
 	return p.hasSettings
 }
 
+// removeSetup keeps the files that describe the installation out of the upload, unless the user includes them. They contain its credentials.
+func (p *dagProject) removeSetup(setup *airflowSetup) {
+	include := newPatterns(p.settings.Tool.Windrow.Include)
+	maps.DeleteFunc(p.files, func(name, file string) bool {
+		isState := filepath.Dir(file) == p.home && slices.Contains(airflowState, filepath.Base(file))
+		return (isState || slices.Contains(setup.files, file)) && !include.match(name)
+	})
+}
+
+// noteVolumes names the volumes whose files tasks will not find.
+func (p *dagProject) noteVolumes(setup *airflowSetup, note func(string)) {
+	home := cmp.Or(setup.home, airflowHomes[0])
+	var missing []string
+	for _, place := range slices.Sorted(maps.Keys(setup.mounts)) {
+		name := strings.TrimPrefix(place, home+"/")
+		isUploaded := place == home || p.files[name] != "" || hasFolder(p.files, name)
+		isUsual := slices.Contains(airflowState, name) || slices.Contains(besideDAGs, name) && setup.mounts[place] == filepath.Join(p.home, name)
+		if !isUploaded && !isUsual {
+			missing = append(missing, place)
+		}
+	}
+	if len(missing) > 0 {
+		note("tasks do not get these volumes of your Airflow: " + strings.Join(missing, ", ") + ". Move files that they read into the project, and keep results in a database or in S3")
+	}
+}
+
 // addImportPath adds the folders on PYTHONPATH at the places that they have in Airflow's container. They must be within top.
 func (p *dagProject) addImportPath(ctx context.Context, setup *airflowSetup, top string, note func(string)) error {
 	home := cmp.Or(setup.home, airflowHomes[0])
-	for place := range strings.SplitSeq(setup.env["PYTHONPATH"].value, ":") {
+	own, _ := p.settings.Tool.Windrow.Env["PYTHONPATH"].(string)
+	for place := range strings.SplitSeq(cmp.Or(own, setup.env["PYTHONPATH"].value), ":") {
+		if !path.IsAbs(place) {
+			place = home + "/" + place
+		}
 		place = path.Clean(place)
 		name, isInHome := strings.CutPrefix(place, home+"/")
-		if place == "." || place == home || hasFolder(p.files, name) {
+		if place == home || hasFolder(p.files, name) {
 			continue
 		}
-		dir := cmp.Or(setup.mounts[place], filepath.Join(p.home, filepath.FromSlash(name)))
+		dir := cmp.Or(setup.mounted(place), filepath.Join(p.home, filepath.FromSlash(name)))
 		if !isInHome || !isVisibleIn(top, dir) || !exists(dir, ".") {
 			note("PYTHONPATH has " + place + ", but the upload has no such folder: move its modules into plugins/")
 			continue
