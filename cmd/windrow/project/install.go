@@ -163,19 +163,19 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 			if r.found[old.pin()] == nil {
 				reason = "which has no wheel for the sandbox"
 			}
+			if !old.guessed && nextMajor(old.version) != nextMajor(d.version) {
+				reason += ". That is another major version, so run your own tests with it on Python 3.14"
+			}
 			replaced := cmp.Or(old.knownVersion(), "the required version")
 			site.Notes = append(site.Notes, fmt.Sprintf("using %s %s instead of %s, %s", d.name, d.version, replaced, reason))
 		}
 		files := r.found[d.pin()]
 		if files == nil {
 			files = d
-			reason := whyUnavailable(d, r.rejected[d.pin()], r.conflicts[d.pin()], r.supply.local)
-			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), reason})
-			if other := cmp.Or(r.rejected[d.pin()], localVersion(d, r.supply.local)); other != "" {
-				site.Impossible[d.pin()] = append(r.replacedNeeds(d), d.name+"=="+other)
-				for _, name := range r.conflicts[d.pin()] {
-					site.Impossible[d.pin()] = append(site.Impossible[d.pin()], strings.Replace(name, "==", ">", 1))
-				}
+			a := r.alternatives[d.pin()]
+			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), whyUnavailable(d, a)})
+			if a.advised.version != "" {
+				site.Impossible[d.pin()] = append(r.replacedNeeds(d), a.overrides()...)
 			}
 		} else if library := systemLibraries[d.name]; library != "" {
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), "it loads the system's library " + library})
@@ -217,20 +217,22 @@ var replacements = map[string]string{
 	"gevent": "use async def", "uvloop": "use asyncio", "psutil": "the sandbox has no processes to inspect",
 }
 
-// whyUnavailable returns the reason for a package without a wheel. rejected is another version, which conflicts with the requirements,
-// or with the pins in conflicts.
-func whyUnavailable(d *distribution, rejected string, conflicts []string, local []wheel.File) string {
+// whyUnavailable returns the reason for a package without a wheel.
+func whyUnavailable(d *distribution, a *alternatives) string {
 	const problem = "it has no wheel for the sandbox"
 	build := "add --build " + d.name + " to build it on this machine"
-	other := localVersion(d, local)
+	var conflicts []string
+	for _, other := range a.conflicts {
+		conflicts = append(conflicts, other.pin())
+	}
 	switch {
 	case replacements[d.name] != "":
 		return problem + ": " + replacements[d.name]
-	case rejected != "":
+	case a.needsConsent && len(conflicts) == 0:
+		return fmt.Sprintf("%s. Version %s has one, but its results can differ: require that version, or %s", problem, a.advised.version, build)
+	case a.advised.version != "":
 		opponent := cmp.Or(strings.Join(conflicts, " and "), "your requirements")
-		return fmt.Sprintf("%s. Version %s has one, but conflicts with %s: allow that version, or %s", problem, rejected, opponent, build)
-	case other != "":
-		return fmt.Sprintf("%s. Version %s has one, but its results can differ: require that version, or %s", problem, other, build)
+		return fmt.Sprintf("%s. Version %s has one, but conflicts with %s: allow that version, or %s", problem, a.advised.version, opponent, build)
 	case len(d.files) == 0:
 		return problem + ": " + build
 	}
@@ -291,7 +293,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 14, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 15, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
 	if r.own != nil {
 		fmt.Fprintln(h, r.own.name)
 	}

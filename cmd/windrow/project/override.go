@@ -1,12 +1,11 @@
 package project
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 // overridden returns the requirements with the versions of the setting override, and notes each change.
@@ -44,15 +43,53 @@ func overrideAdvice(impossible map[string][]string) string {
 		strings.Join(slices.Sorted(maps.Keys(impossible)), ", "), strings.Join(slices.Compact(pins), `", "`))
 }
 
-// dependentsIn returns the pins of the packages that need d, and that an installer has named in a conflict.
-func (r *resolver) dependentsIn(conflict string, d *distribution) (pins []string) {
-	named := namedIn(conflict)
-	for _, other := range r.sorted() {
-		if other != d && slices.Contains(named, other.name) && slices.Contains(other.needs(), d.name) {
-			pins = append(pins, other.pin())
+// findConflicts tries the advised versions of all packages that cannot work, to find out which other pins must change with them.
+// An installer reports only one conflict at a time.
+func (r *resolver) findConflicts(ctx context.Context) error {
+	req := r.req.withoutHashes()
+	req.lock = min(req.lock, lockedVersions) // as with the setting override
+	var stuck []*alternatives
+	var others []*distribution
+	for _, d := range r.sorted() {
+		if a := r.alternatives[d.pin()]; r.found[d.pin()] == nil && a.advised.version != "" {
+			req.require(d.name, a.advised.specifier)
+			req.limits = append(req.limits, d.name+a.advised.specifier)
+			stuck = append(stuck, a)
+		} else if !strings.HasPrefix(d.name, "apache-airflow") { // users cannot choose their versions
+			others = append(others, d)
 		}
 	}
-	return pins
+	for hasChanged := len(stuck) > 0; hasChanged; {
+		_, err := r.resolve(ctx, req, r.decided) // after any other error, the advice is only less complete
+		named := namedIn(unsatisfied(err))
+		hasChanged = false
+		for _, a := range stuck {
+			d := a.advised.old
+			for _, other := range others {
+				areNamed := slices.Contains(named, d.name) && slices.Contains(named, other.name)
+				areRelated := areNamed && (slices.Contains(other.needs(), d.name) || slices.Contains(d.needs(), other.name))
+				if areRelated && !slices.Contains(a.conflicts, other) {
+					a.conflicts = append(a.conflicts, other)
+					req.require(other.name, "")
+					hasChanged = true
+				}
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// overrides returns the lines for the setting override that select the advised version.
+func (a *alternatives) overrides() []string {
+	direction := "<"
+	if a.advised.isUpgrade() {
+		direction = ">"
+	}
+	lines := []string{a.advised.old.name + a.advised.specifier}
+	for _, other := range a.conflicts {
+		lines = append(lines, other.name+direction+other.version)
+	}
+	return lines
 }
 
 // replacedNeeds returns the new pins of a package's dependencies. The user's old ones can conflict with another version of it.
@@ -63,14 +100,6 @@ func (r *resolver) replacedNeeds(d *distribution) (pins []string) {
 		}
 	}
 	return pins
-}
-
-// localVersion returns the version of a package that this machine has a wheel of, or "".
-func localVersion(d *distribution, local []wheel.File) string {
-	if i := slices.IndexFunc(local, func(f wheel.File) bool { return f.Name == sourceName(d.name) }); i >= 0 {
-		return local[i].Version
-	}
-	return ""
 }
 
 // noteProviderPins names the versions of providers that the user has asked for, and does not get.

@@ -38,6 +38,11 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 	if err != nil {
 		return nil, err
 	}
+	p, err := readPyproject(filepath.Dir(file))
+	if err != nil {
+		return nil, err
+	}
+	o.override = p.Tool.Windrow.Override
 	files := map[string]string{filepath.Base(file): file}
 	if err := addLocalModules(ctx, files, filepath.Dir(file), text); err != nil {
 		return nil, err

@@ -70,9 +70,23 @@ func (r *requirements) rewrite(name string, change func(parts []string) string) 
 	}
 }
 
-// relax accepts a version of a package, and all later ones.
+// keepsMajor reports whether only the user can move a package to a later major version.
+func (r *requirements) keepsMajor(name string) bool {
+	return r.lock != unlocked || slices.Contains(sameMajor, name)
+}
+
+// relax accepts a version of a package, and the later ones that keepsMajor allows.
 func (r *requirements) relax(name, version string) {
-	r.rewrite(name, func(m []string) string { return m[1] + ">=" + version + m[3] })
+	specifier := ">=" + version
+	if r.keepsMajor(name) {
+		specifier += ",<" + nextMajor(version)
+	}
+	r.require(name, specifier)
+}
+
+// require replaces the versions of a package.
+func (r *requirements) require(name, specifier string) {
+	r.rewrite(name, func(m []string) string { return m[1] + specifier + m[3] })
 }
 
 // allowHash adds a SHA-256 to the hashes of a package, if it has any.

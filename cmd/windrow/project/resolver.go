@@ -28,8 +28,7 @@ type resolver struct {
 	wanted       map[string]*distribution // the versions that the user would get on Linux, by name
 	chosen       map[string]*distribution // by name
 	found        map[string]*distribution // files for the sandbox by pin, or nil if there are none
-	conflicts    map[string][]string      // by pin: the pins of the packages that do not accept the rejected version
-	rejected     map[string]string        // by pin: another version that conflicts with the requirements, or "" if there is none
+	alternatives map[string]*alternatives // by the pin of a version without a wheel
 }
 
 func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
@@ -38,7 +37,7 @@ func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
 		return nil, err
 	}
 	r := &resolver{supply: s, o: o, asked: req, req: req.clone(), placeholders: dir,
-		represented: map[string]*distribution{}, found: map[string]*distribution{}, rejected: map[string]string{}, conflicts: map[string][]string{}}
+		represented: map[string]*distribution{}, found: map[string]*distribution{}, alternatives: map[string]*alternatives{}}
 	for _, f := range slices.Backward(s.local) { // so that the first of equal versions counts
 		d, err := readMetadata(f)
 		if err == nil {
@@ -89,8 +88,11 @@ func (r *resolver) run(ctx context.Context) (err error) {
 			return err
 		}
 		changes, err := r.changes(ctx)
-		if err != nil || len(changes) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(changes) == 0 {
+			return r.findConflicts(ctx)
 		}
 		if err := r.apply(ctx, changes); err != nil {
 			return err
@@ -294,21 +296,44 @@ type change struct {
 	specifier string
 }
 
-// changes returns other versions for the packages without a wheel. It considers each version once.
+func (c change) isUpgrade() bool { return wheel.CompareVersions(c.version, c.old.version) > 0 }
+
+func (c change) keepsMajor() bool { return nextMajor(c.version) == nextMajor(c.old.version) }
+
+// alternatives holds the versions that could replace one without a wheel.
+type alternatives struct {
+	untried []change // those that need no consent, the best first
+	// advised is the change to propose if none of them fits. Its version is empty if no version has a wheel.
+	advised      change
+	needsConsent bool            // advised has not been tried, because it is a later major version
+	conflicts    []*distribution // the packages whose versions do not fit advised
+}
+
+func newAlternatives(all []change, keepsMajor bool) *alternatives {
+	if len(all) == 0 {
+		return &alternatives{}
+	}
+	needsConsent := func(c change) bool { return keepsMajor && c.isUpgrade() && !c.keepsMajor() }
+	advised := all[max(0, slices.IndexFunc(all, change.isUpgrade))]
+	return &alternatives{untried: slices.DeleteFunc(all, needsConsent), advised: advised, needsConsent: needsConsent(advised)}
+}
+
+// changes returns the next version to try for each package without a wheel.
 func (r *resolver) changes(ctx context.Context) (list []change, err error) {
 	for _, d := range r.sorted() {
-		if _, considered := r.rejected[d.pin()]; considered || r.found[d.pin()] != nil {
+		if r.found[d.pin()] != nil {
 			continue
 		}
-		r.rejected[d.pin()] = ""
-		version, published, err := r.supply.otherVersion(ctx, d, r.req.lock != unlocked)
-		switch {
-		case err != nil:
-			return nil, err
-		case published && partners[d.name] != "": // not each of its versions belongs to a release of the partner
-			list = append(list, change{d, version, ">" + d.version + ",<=" + version})
-		case version != "":
-			list = append(list, change{d, version, "==" + version})
+		if r.alternatives[d.pin()] == nil {
+			all, err := r.supply.otherVersions(ctx, d, r.req.keepsMajor(d.name))
+			if err != nil {
+				return nil, err
+			}
+			r.alternatives[d.pin()] = newAlternatives(all, r.req.keepsMajor(d.name))
+		}
+		if a := r.alternatives[d.pin()]; len(a.untried) > 0 {
+			list = append(list, a.untried[0])
+			a.untried = a.untried[1:]
 		}
 	}
 	return list, nil
@@ -324,8 +349,6 @@ func (r *resolver) apply(ctx context.Context, changes []change) error {
 		return err
 	}
 	if len(changes) == 1 {
-		r.rejected[changes[0].old.pin()] = changes[0].version
-		r.conflicts[changes[0].old.pin()] = r.dependentsIn(unsatisfied(err), changes[0].old)
 		return nil
 	}
 	for _, c := range changes {
@@ -344,7 +367,7 @@ func (r *resolver) try(ctx context.Context, changes []change) error {
 	for _, c := range changes {
 		partner := r.chosen[partners[c.old.name]]
 		for _, d := range []*distribution{c.old, partner} {
-			if d != nil && wheel.CompareVersions(c.version, c.old.version) > 0 {
+			if d != nil && c.isUpgrade() {
 				req.relax(d.name, d.version)
 				dependencies = append(dependencies, d.needs()...)
 			}

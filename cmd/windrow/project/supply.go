@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
@@ -100,30 +101,73 @@ var sameMajor = []string{"numpy", "pandas"}
 // finalVersion matches a version that is not a preview.
 var finalVersion = regexp.MustCompile(`^\d+(\.\d+)*(\.post\d+)?$`)
 
-// otherVersion returns a version that can replace one without a wheel, or "". published reports that the index of the requirements has it.
-// A package from a lock file keeps its major version.
-func (s *supply) otherVersion(ctx context.Context, d *distribution, isLocked bool) (version string, published bool, err error) {
-	fits := func(version string) bool {
-		major, _, _ := strings.Cut(d.version, ".")
-		laterMajor := wheel.CompareVersions(version, d.version) > 0 && !strings.HasPrefix(version, major+".")
-		keepsMajor := isLocked || slices.Contains(sameMajor, d.name)
-		return finalVersion.MatchString(version) && !(laterMajor && keepsMajor)
+// nextMajor returns the major version that follows a version.
+func nextMajor(version string) string {
+	first, _, _ := strings.Cut(version, ".")
+	major, _ := strconv.Atoi(first) // an unusual version counts as 0
+	return strconv.Itoa(major + 1)
+}
+
+// otherVersions returns the versions that have a wheel, for a package whose own version has none. If some have
+// the same major version, it returns only those.
+func (s *supply) otherVersions(ctx context.Context, d *distribution, keepsMajor bool) ([]change, error) {
+	var all []change
+	for _, f := range s.local {
+		if f.Name == sourceName(d.name) && finalVersion.MatchString(f.Version) {
+			all = append(all, change{d, f.Version, "==" + f.Version})
+		}
 	}
-	name := sourceName(d.name)
-	if i := slices.IndexFunc(s.local, func(f wheel.File) bool { return f.Name == name && fits(f.Version) }); i >= 0 {
-		return s.local[i].Version, false, nil
+	limits := []string{""}
+	if keepsMajor {
+		limits = []string{",<" + nextMajor(d.version), ""}
 	}
-	other, err := s.published(ctx, d.name+">"+d.version)
-	if other != nil && other.wasm && fits(other.version) {
-		return other.version, true, nil
+	isEnough := func(c change) bool { return !keepsMajor || c.keepsMajor() }
+	for _, limit := range limits {
+		if slices.ContainsFunc(all, isEnough) {
+			break
+		}
+		other, err := s.published(ctx, d.name+">"+d.version+limit)
+		switch {
+		case err != nil:
+			return nil, err
+		case other == nil || !other.wasm || !finalVersion.MatchString(other.version):
+		case partners[d.name] != "": // not each of its versions belongs to a release of the partner
+			all = append(all, change{d, other.version, ">" + d.version + ",<=" + other.version})
+		default:
+			all = append(all, change{d, other.version, "==" + other.version})
+		}
 	}
-	if err != nil || s.index == nil {
-		return "", false, err
+	if s.index != nil && !slices.ContainsFunc(all, isEnough) {
+		other, err := s.index.fetch(ctx, sourceName(d.name), "")
+		if err != nil {
+			return nil, err
+		}
+		if other != nil && finalVersion.MatchString(other.version) {
+			all = append(all, change{d, other.version, "==" + other.version})
+		}
 	}
-	if other, err = s.index.fetch(ctx, name, ""); other != nil && fits(other.version) {
-		return other.version, false, nil
+	return byPreference(all), nil
+}
+
+// byPreference orders changes of one package. Older major versions come before newer ones, because they are only
+// used if the requirements allow them. Within both groups, the nearest is first.
+func byPreference(all []change) []change {
+	slices.SortFunc(all, func(a, b change) int { return wheel.CompareVersions(b.version, a.version) })
+	var same, older, newer []change
+	for _, c := range slices.Compact(all) {
+		switch {
+		case c.keepsMajor():
+			same = append(same, c)
+		case c.isUpgrade():
+			newer = slices.Insert(newer, 0, c)
+		default:
+			older = append(older, c)
+		}
 	}
-	return "", false, err
+	if len(same) > 0 {
+		return same
+	}
+	return append(older, newer...)
 }
 
 // openIndex returns the index at a URL or path: Pyodide's catalog, a folder with wheels, or an index like that of the requirements.
