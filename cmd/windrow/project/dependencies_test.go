@@ -100,6 +100,35 @@ func TestBuild_readsSettingsBesideTheDependencies(t *testing.T) {
 	}
 }
 
+func TestBuild_namesSettingsThatItDoesNotUse(t *testing.T) {
+	top := write(t, map[string]string{".git/HEAD": "", "pyproject.toml": "[tool.windrow.env]\nSTAGE = 'live'", "api/requirements.txt": "", "api/jobs.py": ""})
+	notes := ""
+	_, err := Build(t.Context(), filepath.Join(top, "api"), Options{Entry: "jobs:app", Progress: func(line string) { notes += line }})
+	if err != nil || !strings.Contains(notes, filepath.Join(top, pyprojectFile)+" is not used") {
+		t.Errorf("got %q, %v", notes, err)
+	}
+}
+
+func TestFolderRequirements_findEachFormOfAPath(t *testing.T) {
+	for _, source := range []string{"[tool.poetry.dependencies]\ncore = {path = 'lib'}", "[tool.uv.sources]\ncore = [{path = 'lib', marker = 'a'}]"} {
+		dir := write(t, map[string]string{pyprojectFile: "[project]\ndependencies = ['core']\n" + source})
+		p, _ := readPyproject(dir)
+		if r, err := folderRequirements(t.Context(), dir, dir, p); err != nil || r.lines[0] != "core @ "+fileURL(dir)+"/lib" {
+			t.Errorf("%s: got %q, %v", source, r.lines, err)
+		}
+	}
+}
+
+func TestCopyIndexSettings_givesMembersTheIndexOfTheirWorkspace(t *testing.T) {
+	top := write(t, map[string]string{pyprojectFile: "[tool.uv]\nindex-url = 'https://example.com'\nworkspace.members = ['api']",
+		"api/pyproject.toml": "[tool.uv.sources]"})
+	to := t.TempDir()
+	err := copyIndexSettings(filepath.Join(top, "api"), to)
+	if text, _ := readSmall(filepath.Join(to, "uv.toml")); err != nil || !strings.Contains(string(text), "example.com") {
+		t.Errorf("got %q, %v", text, err)
+	}
+}
+
 func TestCheckFrameworks_refusesOnlyWhatCannotWork(t *testing.T) {
 	for line, works := range map[string]bool{
 		"Django==3.2.19": false, "django>=3,<4.2": false, "django~=4.1.0": false, "celery[redis]==5.2.*": false,

@@ -224,15 +224,23 @@ func (d *distribution) hasFallback() bool {
 // placeholderMark is a line in the file WHEEL of a placeholder.
 const placeholderMark = "Generator: windrow-placeholder"
 
+const placeholderTag = "cp314-cp314-manylinux_2_28_x86_64"
+
+// placeholderFile returns the path of a package's placeholder. The build number lets an installer prefer it to a download.
+func placeholderFile(dir string, d *distribution) string {
+	return filepath.Join(dir, filepath.Base(strings.ReplaceAll(d.name, "-", "_")+"-"+d.version+"-9999-"+placeholderTag+".whl"))
+}
+
 // writePlaceholder writes a wheel for Linux that has only a package's metadata, and returns its SHA-256. With it, an installer
-// can choose a version for which the index has no such wheel. The build number lets it prefer the placeholder to a download.
+// can choose a version for which the index has no such wheel.
 func writePlaceholder(dir string, d *distribution) (string, error) {
-	const tag = "cp314-cp314-manylinux_2_28_x86_64"
 	base := strings.ReplaceAll(d.name, "-", "_") + "-" + d.version
 	var b bytes.Buffer
 	z := zip.NewWriter(&b)
 	for _, file := range [][2]string{
-		{"METADATA", string(d.metadata)}, {"WHEEL", "Wheel-Version: 1.0\n" + placeholderMark + "\nRoot-Is-Purelib: false\nTag: " + tag + "\n"}, {"RECORD", ""},
+		{"METADATA", string(d.metadata)},
+		{"WHEEL", "Wheel-Version: 1.0\n" + placeholderMark + "\nRoot-Is-Purelib: false\nTag: " + placeholderTag + "\n"},
+		{"RECORD", ""},
 	} {
 		w, err := z.Create(base + ".dist-info/" + file[0])
 		if err != nil {
@@ -245,7 +253,7 @@ func writePlaceholder(dir string, d *distribution) (string, error) {
 	if err := z.Close(); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(b.Bytes())), os.WriteFile(filepath.Join(dir, filepath.Base(base+"-9999-"+tag+".whl")), b.Bytes(), 0o600)
+	return fmt.Sprintf("%x", sha256.Sum256(b.Bytes())), os.WriteFile(placeholderFile(dir, d), b.Bytes(), 0o600)
 }
 
 // readMetadata returns a wheel as a distribution without files.

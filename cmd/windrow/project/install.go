@@ -93,9 +93,10 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 	key, reusable := req.key(s.local, o)
 	earlier := installations(cache, key)
 	if reusable && !o.Upgrade && len(earlier) > 0 {
-		if site, err := readInstalled(earlier[len(earlier)-1]); err == nil {
-			now := time.Now()
-			return site, os.Chtimes(site.dir, now, now) // see cacheAge
+		newest, now := earlier[len(earlier)-1], time.Now()
+		touchErr := os.Chtimes(newest, now, now) // first, so that no other push takes it for unused
+		if site, err := readInstalled(newest); err == nil {
+			return site, touchErr
 		}
 	}
 	tmp, err := os.MkdirTemp(cache, "tmp-")
@@ -103,7 +104,7 @@ func install(ctx context.Context, req requirements, dir string, o Options) (inst
 		return installed{}, err
 	}
 	defer func() { _ = os.RemoveAll(tmp) }() // otherwise openCache deletes it later
-	s.tool = &installer{project: dir, tmp: tmp, from: req.from, refresh: o.Upgrade}
+	s.tool = &installer{project: cmp.Or(req.dir, dir), tmp: tmp, from: req.from, refresh: o.Upgrade}
 	if err := s.tool.find(ctx); err != nil {
 		return installed{}, fmt.Errorf("%s has dependencies: %w", req.from, err)
 	}
@@ -146,8 +147,12 @@ func installations(cache, key string) (dirs []string) {
 
 // removeUnused deletes a folder of the cache unless a push has used it within a time.
 func removeUnused(dir string, age time.Duration) {
-	if info, err := os.Stat(dir); err == nil && time.Since(info.ModTime()) > age {
-		_ = os.RemoveAll(dir) // the next push tries again
+	if info, err := os.Stat(dir); err != nil || time.Since(info.ModTime()) <= age {
+		return
+	}
+	trash := filepath.Join(filepath.Dir(dir), "tmp-"+rand.Text()) // no push may find a folder that is half deleted
+	if os.Rename(dir, trash) == nil {
+		_ = os.RemoveAll(trash) // otherwise openCache deletes it later
 	}
 }
 
@@ -294,6 +299,7 @@ func openCache(dir string) (string, error) {
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 15, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
+	fmt.Fprintln(h, r.members)
 	if r.own != nil {
 		fmt.Fprintln(h, r.own.name)
 	}

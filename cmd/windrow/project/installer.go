@@ -63,11 +63,26 @@ var uvSettings = []string{"index", "index-url", "extra-index-url", "no-index", "
 
 // copyIndexSettings writes a uv.toml to a folder, with the indexes that uv would use in a project.
 func copyIndexSettings(project, to string) error {
-	var settings map[string]any
+	settings, err := readIndexSettings(project)
+	if root, _, _ := findWorkspace(project); err == nil && len(settings) == 0 && root != "" { // withLocalPackages reports its errors
+		settings, err = readIndexSettings(root)
+	}
+	var text bytes.Buffer
+	if len(settings) > 0 {
+		err = toml.NewEncoder(&text).Encode(settings)
+	}
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(to, "uv.toml"), text.Bytes(), 0o600)
+}
+
+// readIndexSettings returns the uvSettings of the nearest folder that configures uv.
+func readIndexSettings(project string) (settings map[string]any, err error) {
 	for dir := project; settings == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if text, err := readSmall(filepath.Join(dir, "uv.toml")); err == nil {
 			if err := toml.Unmarshal(text, &settings); err != nil {
-				return fmt.Errorf("uv.toml: %w", err)
+				return nil, fmt.Errorf("uv.toml: %w", err)
 			}
 		} else if p, err := readPyproject(dir); err == nil {
 			settings = p.Tool.UV
@@ -77,13 +92,7 @@ func copyIndexSettings(project, to string) error {
 	for _, table := range []map[string]any{settings, pip} {
 		maps.DeleteFunc(table, func(name string, _ any) bool { return !slices.Contains(uvSettings, name) })
 	}
-	var text bytes.Buffer
-	if len(settings) > 0 {
-		if err := toml.NewEncoder(&text).Encode(settings); err != nil {
-			return err
-		}
-	}
-	return os.WriteFile(filepath.Join(to, "uv.toml"), text.Bytes(), 0o600)
+	return settings, nil
 }
 
 // target says which files of a package a job installs.

@@ -2,6 +2,7 @@ package project
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -53,4 +54,14 @@ func (i *installer) installAll(ctx context.Context, req requirements, limits []s
 	}
 	maps.Copy(all, changed)
 	return all, nil
+}
+
+// noteUnusedLocks names the lock files beside requirements whose versions the installer chooses.
+func noteUnusedLocks(req requirements, note func(string)) {
+	for _, name := range []string{"uv.lock", poetryLock, pipfileLock, "pdm.lock", "pylock.toml"} {
+		if req.lock == unlocked && req.dir != "" && exists(req.dir, name) {
+			note(fmt.Sprintf("the dependencies come from %s, so their versions can differ from those in %s: "+
+				"to keep them, export it to requirements.txt", req.from, name))
+		}
+	}
 }

@@ -99,7 +99,7 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		return dagFileContents(ctx, dir, moduleFile(entry, files), files, req, o)
 	}
 	req.own = p.distribution()
-	settings := settingsFolder(dir, &p, req.dir, o.note)
+	settings := settingsFolder(dir, top, req.dir, o.note)
 	chosen, _ := readPyproject(settings) // folderRequirements has read it
 	o.override = chosen.Tool.Windrow.Override
 	found, err := pythonContents(ctx, entry, c.files, req, dir, o)
@@ -149,6 +149,7 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	if len(req.lines) == 0 {
 		return c, nil
 	}
+	noteUnusedLocks(req, o.note)
 	req, err := req.overridden(o.override, o.note)
 	if err != nil {
 		return nil, err

@@ -25,6 +25,8 @@ type requirements struct {
 	lock   lockLevel
 	// dir is the folder that lists them, if folderRequirements has searched for it.
 	dir string
+	// members lists the packages that are folders of the project or its workspace. No index may supply them.
+	members []string
 	// partial allows to give up requirements that cannot be satisfied.
 	partial bool
 	// own stands for the project itself, which its plugins can require. It can be nil.

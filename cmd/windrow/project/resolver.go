@@ -69,6 +69,9 @@ func (r *resolver) run(ctx context.Context) (err error) {
 	if err := r.buildSources(ctx); err != nil {
 		return err
 	}
+	if err := r.reserveMembers(); err != nil {
+		return err
+	}
 	if err := r.trimProviders(ctx); err != nil {
 		return err
 	}
@@ -84,6 +87,9 @@ func (r *resolver) run(ctx context.Context) (err error) {
 		}
 	}
 	for {
+		if err := r.checkMembers(); err != nil {
+			return err
+		}
 		if err := r.findWheels(ctx); err != nil {
 			return err
 		}
@@ -156,7 +162,8 @@ func (r *resolver) buildSources(ctx context.Context) error {
 		if d == nil {
 			return cmp.Or(err, fmt.Errorf("%s: cannot build %s", r.req.from, s.place))
 		}
-		r.req.lines[i] = d.name + s.extras + "==" + d.version + s.marker
+		// With a version instead of the file, the installer would also ask the index for the name.
+		r.req.lines[i] = d.name + s.extras + " @ " + fileURL(placeholderFile(r.placeholders, d)) + " " + s.marker
 		if err := r.represent(&r.req, d); err != nil {
 			return err
 		}

@@ -28,24 +28,25 @@ type moduleSettings struct {
 // functionPath matches the name of a Python function with its module, as in an entry point.
 var functionPath = regexp.MustCompile(`^[\pL\pN_]+(\.[\pL\pN_]+)*:[\pL\pN_]+(\.[\pL\pN_]+)*$`)
 
-// settingsFolder returns the folder whose [tool.windrow] applies to the project p in dir. If the project has none, it is
-// that of the folder around it that lists the dependencies.
-func settingsFolder(dir string, p *pyproject, dependencies string, note func(string)) string {
-	if dependencies == "" || dependencies == dir {
-		return dir
+// settingsFolder returns the folder whose [tool.windrow] applies to the project in dir. If the project has none, it is
+// that of the folder around it that lists the dependencies. note receives the other settings in the folders up to top.
+func settingsFolder(dir, top, dependencies string, note func(string)) string {
+	chosen := dir
+	if dependencies != "" && !hasSettings(dir) && hasSettings(dependencies) {
+		chosen = dependencies
 	}
-	outer, _ := readPyproject(dependencies) // folderRequirements has read it
-	file, s := filepath.Join(dependencies, pyprojectFile), outer.Tool.Windrow
-	switch {
-	case !outer.hasSettings:
-		return dir
-	case p.hasSettings:
-		note("[tool.windrow] in " + file + " is not used, because the pushed folder has its own")
-		return dir
-	case s.Name+s.Entry != "" || len(s.Include)+len(s.Exclude) > 0:
-		note("name, entry, include and exclude in " + file + " are not used, because they describe that folder: push it instead")
+	for at := dir; at != top; {
+		at = filepath.Dir(at)
+		outer, _ := readPyproject(at) // folderRequirements has reported the errors that matter
+		file, s := filepath.Join(at, pyprojectFile), outer.Tool.Windrow
+		switch {
+		case outer.hasSettings && at != chosen:
+			note("[tool.windrow] in " + file + " is not used: put the settings for this push into " + filepath.Join(chosen, pyprojectFile))
+		case s.Name+s.Entry != "" || len(s.Include)+len(s.Exclude) > 0:
+			note("name, entry, include and exclude in " + file + " are not used, because they describe that folder: push it instead")
+		}
 	}
-	return dependencies
+	return chosen
 }
 
 // addSettings adds the settings of the project in a folder to its manifest.

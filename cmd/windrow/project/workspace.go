@@ -9,7 +9,7 @@ import (
 )
 
 // withLocalPackages lets the requirements of a project take its own packages from their folders: the members of its uv
-// workspace, and those with a path in [tool.uv.sources]. An index must never be asked for them, because a stranger can
+// workspace, and those with a path for uv or Poetry. An index must never be asked for them, because a stranger can
 // publish a package with the same name. A member also gets the versions in the workspace's lock file.
 func withLocalPackages(r requirements, p *pyproject) (requirements, error) {
 	root, folders, err := findWorkspace(r.dir)
@@ -49,7 +49,43 @@ func withLocalPackages(r requirements, p *pyproject) (requirements, error) {
 			}
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(folders)) {
+		if name != "" && filepath.Ext(folders[name]) != ".whl" {
+			r.members = append(r.members, name)
+		}
+	}
 	return r, nil
+}
+
+// reserveMembers points the installer to a placeholder for each member that is not among the requirements, because
+// another package can still need it. checkMembers reports that.
+func (r *resolver) reserveMembers() error {
+	for _, name := range r.req.members {
+		if slices.ContainsFunc(r.req.lines, func(line string) bool { return nameOf(line) == name }) {
+			continue
+		}
+		d := r.req.own
+		if d == nil || d.name != name {
+			d = &distribution{name: name, version: "9999"}
+			d.metadata = fmt.Appendf(nil, "Metadata-Version: 2.1\nName: %s\nVersion: %s\n", name, d.version)
+		}
+		if err := r.represent(&r.req, d); err != nil {
+			return err
+		}
+		r.req.limits = slices.DeleteFunc(r.req.limits, func(line string) bool { return nameOf(line) == name })
+		r.req.limits = append(r.req.limits, name+" @ "+fileURL(placeholderFile(r.placeholders, d)))
+	}
+	return nil
+}
+
+// checkMembers refuses a member that has been chosen, but not built from its folder.
+func (r *resolver) checkMembers() error {
+	for _, name := range r.req.members {
+		if d := r.chosen[name]; d != nil && d == r.represented[d.pin()] && r.found[d.pin()] == nil {
+			return fmt.Errorf("a dependency needs your own package %s: add it to %s, and allow building it with --build %[1]s", name, r.req.from)
+		}
+	}
+	return nil
 }
 
 // findWorkspace returns the root of the uv workspace around a folder, and the folders of its members by their names.
@@ -79,17 +115,33 @@ func findWorkspace(dir string) (root string, members map[string]string, err erro
 
 // addSources adds the packages to which the project in dir gives a path. It refuses a member that the workspace lacks.
 func addSources(folders map[string]string, dir string, p *pyproject) error {
-	sources, _ := p.Tool.UV["sources"].(map[string]any)
-	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		source, _ := sources[name].(map[string]any)
-		if path, ok := source["path"].(string); ok {
-			if !filepath.IsAbs(path) {
-				path = filepath.Join(dir, path)
+	uvSources, _ := p.Tool.UV["sources"].(map[string]any)
+	for _, sources := range []map[string]any{p.Tool.Poetry.Dependencies, uvSources} {
+		for _, name := range slices.Sorted(maps.Keys(sources)) {
+			source := localSource(sources[name])
+			if path, ok := source["path"].(string); ok {
+				if !filepath.IsAbs(path) {
+					path = filepath.Join(dir, path)
+				}
+				folders[nameOf(name)] = path
 			}
-			folders[nameOf(name)] = path
+			if source != nil && folders[nameOf(name)] == "" {
+				return fmt.Errorf("pyproject.toml: %s is a member of a workspace, but no folder around the project has it: push from a complete checkout", name)
+			}
 		}
-		if source["workspace"] == true && folders[nameOf(name)] == "" {
-			return fmt.Errorf("pyproject.toml: %s is a member of a workspace, but no folder around the project has it: push from a complete checkout", name)
+	}
+	return nil
+}
+
+// localSource returns the table that takes a package from a path or a workspace, or nil. value can be a list of tables with markers.
+func localSource(value any) map[string]any {
+	list, isList := value.([]any)
+	if !isList {
+		list = []any{value}
+	}
+	for _, item := range list {
+		if source, _ := item.(map[string]any); source["path"] != nil || source["workspace"] == true {
+			return source
 		}
 	}
 	return nil
