@@ -246,6 +246,7 @@ airflow-record: ## record these answers again, with Airflow 2.11 and 3.3 (needs 
 		"$$tmp/$$version/bin/pip" install --quiet "apache-airflow==$$version.*" pyarrow -r $$data/dags/requirements.txt -c cmd/windrow/project/providers.txt; \
 		AIRFLOW_HOME="$$tmp/$$version" "$$tmp/$$version/bin/python" $$data/signatures.py $$data/signatures-$$version.json; \
 	done; \
+	"$$tmp/3.3/bin/python" $$data/names.py "$$tmp/2.11" "$$tmp/3.3" >sdk/python/windrow/airflow/_generated.py; \
 	AIRFLOW_CASES='$(CASES)' AIRFLOW_ENVIRONMENTS="$$tmp" go test ./test/e2e/python -run TestAirflowRecord -count 1 -timeout 60m
 
 .PHONY: newcomer

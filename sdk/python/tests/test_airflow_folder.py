@@ -113,6 +113,37 @@ class Folder(unittest.TestCase):
         home = self.write({name: textwrap.dedent(text) for name, text in files.items()})
         return [json.loads(line) for line in run(UPLOAD % (home, {"variables": variables or {}}) + textwrap.dedent(then)).splitlines()]
 
+    def test_withheld_variables_have_no_default(self):
+        reads = {
+            "STAGE": "import os; os.getenv('STAGE', 'test')",
+            "AIRFLOW_VAR_KEY": "from airflow.sdk import Variable; Variable.get('key', '')",
+            "AIRFLOW__CORE__PARALLELISM": "from airflow.configuration import conf; conf.getint('core', 'parallelism')",
+        }
+        others = "import getpass, os; getpass.getuser(); os.getenv('OTHER')\nfrom airflow.sdk import Variable; Variable.get('set')"
+        home = self.write({f"dags/{name}.py": f"{text}\n{dag(name)}" for name, text in {**reads, "others": others}.items()})
+        program = UPLOAD.replace('"dags"', f'"dags", "withheld": {[*reads, "LOGNAME", "AIRFLOW_VAR_SET"]}')
+        errors = json.loads(run(program % (home, {"variables": {"set": "a"}})))["import"]["errors"]
+        self.assertEqual(sorted(e["message"].partition(",")[0] for e in errors), [f"your Airflow sets {name}" for name in sorted(reads)])
+
+    def test_settings_are_the_defaults_of_dags_and_tasks(self):
+        home = self.write({"lib/colorsys.py": "OWN = 1", "dags/a.py": "from colorsys import OWN\n" + dag("a").replace("'a')\n", "'a', on_success_callback=print)\n")})
+        settings = {"MAX_ACTIVE_TASKS_PER_DAG": "2", "MAX_CONSECUTIVE_FAILED_DAG_RUNS_PER_DAG": "3", "DEFAULT_TASK_EXECUTION_TIMEOUT": "4"}
+        env = {"PYTHONPATH": "lib", **{f"AIRFLOW__CORE__{name}": value for name, value in settings.items()}}
+        [found] = json.loads(run(f"import os; os.environ.update({env})" + UPLOAD % (home, {})))["workflows"]
+        self.assertEqual((found["max_active_tasks"], found["pause_after_failures"], found["tasks"]["a"]["soft_timeout"]), (2, 3, "4s"))
+
+    def test_upload_reports_known_differences(self):
+        job = """
+            from airflow.sdk import DAG, task
+            with DAG("job", schedule="@daily"):
+                task(print, email="a@example.com").expand(end=["a"])
+            """
+        pod = job.replace('email="a@example.com"', 'executor_config={"KubernetesExecutor": {"image": "a"}}')
+        [manifest] = self.upload({"dags/job.py": job, "dags/pod.py": pod.replace("job", "pod")})
+        for part in ("smtp_default", "run twice", "worker is lost"):
+            self.assertIn(part, str(manifest["warnings"]))
+        self.assertIn("image in its executor_config", str(manifest["import"]["errors"]))
+
     def test_broken_files_do_not_affect_others(self):
         shared = "import helper\nhelper.TAGS.append(%r)\n"
         [manifest] = self.upload(

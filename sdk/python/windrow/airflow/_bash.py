@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import fnmatch
 import os
-import re
 import shlex
 import time
+from pathlib import PurePosixPath
 from typing import Any
 
 from .._errors import Fatal, RunError
@@ -13,7 +14,7 @@ from .._sandbox import _shared_files
 from .._standins import _refusal
 from .._tasks._children import start
 from .._tasks._task import external
-from . import _disk, _placeholder, _running
+from . import _disk, _home, _placeholder, _running, _withheld
 from ._exceptions import AirflowException, AirflowFailException, AirflowTaskTimeout
 
 _OWN = ("PATH", "HOME", "PWD", "LANG", "USER")
@@ -30,8 +31,10 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
     # As in Airflow, it starts in a temporary folder. The space keeps empty lines at the end of the output.
     script = f"mkdir -p {folder}; cd {shlex.quote(cwd or folder)} && bash -c {shlex.quote(script)}; set -- $?; cd /; rm -rf {folder}; printf ' '; exit $1"
     _placeholder.check_data(f"{script} {given}", "a shell command")
-    if folders := _share_uploaded(" ".join([script, *(value for name, value in given.items() if name in script)])):
-        script = f"mkdir -p {shlex.join(folders)}; {script}"
+    folders = _share_uploaded(" ".join([script, *(value for name, value in given.items() if name in script)]))
+    unshared = _unshared(folders, own)
+    if missing := sorted(folders - _shared_files.current - own.keys()):
+        script = f"mkdir -p {shlex.join(missing)}; {script}"
     limit = task.execution_timeout if _running.deadline is None else round(_running.deadline - time.monotonic(), 3)
     if _running.deadline is not None and limit <= 0:
         raise AirflowTaskTimeout(f"the task has taken longer than {task.execution_timeout}")
@@ -45,26 +48,67 @@ def run(script: str, env: Any, cwd: str | None) -> tuple[int, str]:
         raise (AirflowTaskTimeout if e.error_type == "timeout" else AirflowException)(
             f"the command was stopped: {e}"
         ) from e
+    if "AIRFLOW_HOME" in given:  # otherwise, the task has replaced the environment
+        for name in ended.get("unset", ()):
+            _withheld.check(name)
+    _check_uploaded(ended.get("files", []), unshared)
     _disk.record_script(ended.get("files", []), known, own)
     if output := ended["output"].removesuffix(" ").removesuffix("\n"):
         print(output)
     return ended["exit_code"], output.rpartition("\n")[2].rstrip()
 
 
-def _share_uploaded(text: str) -> list[str]:
-    """Passes the uploaded files to the shell, which sees only changed ones. It returns the folders that the shell must create.
+def _share_uploaded(text: str) -> set[str]:
+    """Passes the image's folders that a text names to the shell, which has only the files that tasks have changed. It returns them.
 
-    These are the folders that a text names, with all their content. A further script or a relative path can lead to all others.
+    Passing all would store the whole project with each run. If the script needs more, _check_uploaded fails the task.
     """
-    home, folders = os.environ.get("AIRFLOW_HOME", "/app"), set()
-    for rest in re.findall(rf"{re.escape(home)}([\w./-]*)", text):
-        path = home if rest.endswith(".sh") or ".." in text else os.path.normpath(home + rest)
-        while len(path) > len(home) and not os.path.isdir(path):
-            path = os.path.dirname(path)
-        for folder, _, names in os.walk(path):
-            folders.add(folder)
-            _shared_files.copies.update({os.path.join(folder, name) for name in names} - _shared_files.current)
-    return sorted(folders)
+    folders = set()
+    for root in _roots():
+        for path in {
+            root if ".sh" in text or ".." in text else _named_folder(root, rest) for rest in text.split(root)[1:]
+        }:
+            for folder, _, names in os.walk(path):
+                folders.add(folder)
+                _shared_files.copies.update({os.path.join(folder, name) for name in names} - _shared_files.current)
+    return folders
+
+
+def _roots() -> list[str]:
+    """Returns the folders in which the image can have files of the user. Top-level code can have written to /tmp."""
+    return [*(_home.places or ["/app"]), "/tmp"] if _refusal.in_attempt else []
+
+
+def _named_folder(folder: str, rest: str) -> str:
+    """Returns the deepest folder on a path. ``rest`` continues the path, and any text can follow it."""
+    names = [entry.name for entry in os.scandir(folder) if entry.is_dir() and rest.startswith(f"/{entry.name}")]
+    for name in names:
+        if (after := rest[len(name) + 1 :])[:1] in "/ \n\"';&|)":
+            return _named_folder(f"{folder}/{name}", after)
+    return folder
+
+
+def _unshared(folders: set[str], own: dict[str, str | None]) -> set[str]:
+    """Returns the user's files and folders that the shell will lack."""
+    shared = {*folders, *own, *_shared_files.copies, *_shared_files.current}
+    parents = {
+        str(parent) for folder in set(map(os.path.dirname, shared)) for parent in PurePosixPath(folder, "any").parents
+    }
+    roots = tuple(f"{root}/" for root in _roots())
+    return {path for path in _shared_files.at_start.keys() - shared - parents if f"{path}/".startswith(roots)}
+
+
+def _check_uploaded(accesses: list[dict[str, str]], unshared: set[str]) -> None:
+    """Fails the task if the shell has looked for a file that it would have found in Airflow."""
+    for access in accesses:
+        path, folder = access["path"], os.path.dirname(access["path"])
+        if access["kind"] == "list":
+            is_missed = any(os.path.dirname(other) == folder for other in fnmatch.filter(unshared, path))
+        else:
+            is_missed = path in unshared or (access["kind"] != "read" and folder in unshared)
+        if is_missed:
+            problem = f"the command has used {path}, but the shell gets only the uploaded folders that a command names"
+            _refusal.stop(Fatal(f"{problem}: write the full path in the command", type="shared_files"))
 
 
 def adapt_hook(module: Any) -> None:

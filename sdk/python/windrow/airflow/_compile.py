@@ -28,7 +28,7 @@ from . import (
 from ._loops import Loop
 from ._operator import expansion_of
 from ._options import span, task_name
-from ._settings import conf
+from ._settings import conf, is_set
 
 notes: list[str] = []
 """What an upload tells about the rules that it has chosen."""
@@ -107,8 +107,16 @@ class Workflow:
         for kind in (task.operator_class if task.is_mapped else type(task)).__mro__:
             if found := _UNTRIED.match(kind.__module__):
                 _note(f"the operators of {found[0]} load, but have never run in Windrow: expect their tasks to fail")
+            if kind.__name__ == "ExternalPythonOperator":
+                _note(
+                    "external_python tasks use the module's packages, not their own interpreter's: add these to your requirements"
+                )
         if getattr(task, "sla", None) and task.dag.version.major == 2:
             _note("sla has no effect, so nobody hears of late tasks: use a DeadlineAlert")
+        if expansion_of(task) and _callbacks.after(task, "failed"):
+            _note(
+                "mapped tasks get no on_failure_callback if their worker is lost: also set the DAG's on_failure_callback"
+            )
         if is_step and not _has_code(task):
             return
         name = task_name(task)
@@ -164,7 +172,7 @@ class Workflow:
             )
         is_paused = dag.is_paused_upon_creation
         if is_paused is None and (dag.schedule == "@once" or "misfire" in schedule):
-            if is_paused := conf.getboolean("core", "dags_are_paused_at_creation", True):
+            if is_paused := conf.getboolean("core", "dags_are_paused_at_creation"):
                 _note(
                     "new DAGs with @once or catchup=False start paused, because they would repeat the last run of your Airflow: windrow workflow resume NAME"
                 )
@@ -172,11 +180,16 @@ class Workflow:
             is_unasked = bool(
                 dag.catchup and not dag.is_catchup_set and dag.start_date and schedule.keys() - {"assets"}
             )
-            is_paused = conf.getboolean("core", "dags_are_paused_at_creation", is_unasked)
+            option = ("core", "dags_are_paused_at_creation")
+            is_paused = conf.getboolean(*option) if is_set(*option) else is_unasked
             if is_paused and is_unasked:
                 _note(
                     "new DAGs without catchup=False start paused, because they would run for all dates since their start_date: windrow workflow resume NAME"
                 )
+        if schedule.keys() - {"assets"} and not is_paused:
+            _note(
+                "some new DAGs start at once, so they run twice if your Airflow still runs them: windrow workflow pause NAME"
+            )
         return {**schedule, "start_paused": True} if schedule and is_paused else schedule
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._errors import Fatal, Skip
+from . import _generated
 
 
 class AirflowException(Exception):
@@ -78,8 +79,17 @@ class AirflowProviderDeprecationWarning(DeprecationWarning):
     """A provider will remove a feature."""
 
 
-_PLAIN = """AirflowBadRequest AirflowConfigException AirflowOptionalProviderFeatureException AirflowClusterPolicyViolation DagNotFound
-    DagRunAlreadyExists DagRunNotFound DeserializingResultError DuplicateTaskIdFound ParamValidationError TaskNotFound XComNotFound"""
+class DeserializingResultError(ValueError):
+    """The result of a function with its own environment cannot be read."""
 
-OTHERS: dict[str, Any] = {name: type(name, (AirflowException,), {}) for name in _PLAIN.split()}
+
+def _define_others() -> dict[str, Any]:
+    others: dict[str, Any] = {}
+    for name, base in _generated.EXCEPTIONS.items():
+        if name not in globals():
+            others[name] = type(name, (others.get(base) or globals()[base],), {})
+    return others
+
+
+OTHERS = _define_others()
 """The exceptions that have no meaning for Windrow."""

@@ -19,6 +19,7 @@ from .._schema import _json
 from .._standins import _refusal
 from .._tasks import _schedule, _task, _workflow
 from . import _compile, _discovery, _file, _home, _ids, _reads
+from ._settings import conf
 
 
 @dataclasses.dataclass
@@ -213,6 +214,8 @@ class Folder:
             for key, value in vars(task).items()
             if key.endswith("conn_id") and type(value) is str and "{" not in value
         }
+        if any(task.email and (task.email_on_failure or task.email_on_retry) for task in tasks):
+            named.add(conf.get("email", "email_conn_id"))
         for kind, names, advice in [
             ("connections", named | self._reads.connections, "windrow connection import"),
             ("variables", self._reads.variables, "windrow variable import"),

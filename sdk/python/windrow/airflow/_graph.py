@@ -18,7 +18,7 @@ from ._constants import NOTSET
 from ._exceptions import OTHERS
 from ._helpers import LoggingMixin
 from ._params import DagParam, ParamsDict
-from ._settings import conf
+from ._settings import conf, is_set
 
 dags: dict[str, DAG] = {}
 """All DAGs by id."""
@@ -314,6 +314,10 @@ class DAG(LoggingMixin):
             render_template_as_native_obj,
         )
         self.max_active_tasks = max_active_tasks or concurrency
+        if not self.max_active_tasks and is_set("core", "max_active_tasks_per_dag"):
+            self.max_active_tasks = conf.getint("core", "max_active_tasks_per_dag")
+        if max_consecutive_failed_dag_runs is None:
+            max_consecutive_failed_dag_runs = conf.getint("core", "max_consecutive_failed_dag_runs_per_dag")
         self.max_active_runs = max_active_runs or conf.getint("core", "max_active_runs_per_dag")
         self.max_consecutive_failed_dag_runs, self.fail_fast = max_consecutive_failed_dag_runs, fail_fast or fail_stop
         self.dagrun_timeout, self.deadline = dagrun_timeout, deadline

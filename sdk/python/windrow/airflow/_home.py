@@ -10,6 +10,9 @@ from .. import _traceback
 
 _NOT_THE_USERS = ("site-packages", "windrow.json", ".windrow")
 
+places: list[str] = []
+"""The folders that contain the user's files."""
+
 
 def move(upload: str, homes: list[str]) -> str:
     """Moves the user's files from the folder of the upload to the first home, and returns that. The others get copies."""
@@ -23,6 +26,7 @@ def move(upload: str, homes: list[str]) -> str:
     for other in homes:
         if not f"{home}/".startswith(f"{other}/"):
             shutil.copytree(home, other, dirs_exist_ok=True)
+    places[:] = dict.fromkeys([home, *homes])
     return home
 
 
@@ -34,14 +38,11 @@ def enter(home: str, folder: str) -> None:
     os.environ["AIRFLOW_HOME"] = home
     os.environ.setdefault("AIRFLOW__CORE__DAGS_FOLDER", folder)
     plugins = os.environ.setdefault("AIRFLOW__CORE__PLUGINS_FOLDER", plugins)
-    for path in (
-        *os.environ.get("PYTHONPATH", "").split(":"),
-        folder,
-        config,
-        plugins,
-        home,
-        f"{folder}/src",
-        f"{home}/src",
-    ):
-        if os.path.isdir(path) and (path := os.path.abspath(path)) not in sys.path:
-            sys.path.append(path)
+    sys.path[:0] = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(":") if _is_new(path)]
+    for path in (folder, config, plugins, home, f"{folder}/src", f"{home}/src"):
+        if _is_new(path):
+            sys.path.append(os.path.abspath(path))
+
+
+def _is_new(path: str) -> bool:
+    return os.path.isdir(path) and os.path.abspath(path) not in sys.path

@@ -16,7 +16,11 @@ _ADVICE = "a task runs in a sandbox: put files and variables into the module, an
 
 def memory(config: Any) -> str | None:
     """Returns the memory limit in the ``executor_config`` of a task. It refuses what a sandbox does not have."""
-    pod = config.get("pod_override") if isinstance(config, dict) else None
+    config = config if isinstance(config, dict) else {}
+    for name in ("pod_template_file", "image", "envs", "secrets", "volumes", "volume_mounts"):
+        if config.get(name) or (config.get("KubernetesExecutor") or {}).get(name):  # the form of Airflow 1
+            _refused.refuse(f"Windrow cannot run a task with {name} in its executor_config", _ADVICE)
+    pod = config.get("pod_override")
     spec = getattr(pod, "spec", None)
     if not spec:
         return None

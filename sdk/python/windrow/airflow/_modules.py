@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from . import _generated
+
 _CORE = """
     api.common.experimental.trigger_dag api.common.trigger_dag configuration dag_processing.dagbag datasets.metadata decorators.base
     decorators.task_group exceptions hooks.base hooks.base_hook io.path lineage.hook macros notifications.basenotifier plugins_manager providers
@@ -26,57 +28,24 @@ _CORE = """
 """
 
 _TO_PROVIDERS = {
-    "standard.operators.bash": "operators.bash operators.bash_operator",
     "standard.operators.branch": "operators.branch operators.branch_operator sdk.bases.branch",
-    "standard.operators.datetime": "operators.datetime",
-    "standard.operators.empty": "operators.empty operators.dummy operators.dummy_operator",
-    "standard.operators.latest_only": "operators.latest_only operators.latest_only_operator",
-    "standard.operators.python": "operators.python operators.python_operator",
-    "standard.operators.smooth": "operators.smooth",
-    "standard.operators.trigger_dagrun": "operators.trigger_dagrun operators.dagrun_operator",
-    "standard.operators.weekday": "operators.weekday",
-    "standard.sensors.bash": "sensors.bash contrib.sensors.bash_sensor",
-    "standard.sensors.date_time": "sensors.date_time sensors.date_time_sensor",
-    "standard.sensors.external_task": "sensors.external_task sensors.external_task_sensor",
-    "standard.sensors.filesystem": "sensors.filesystem contrib.sensors.file_sensor",
-    "standard.sensors.python": "sensors.python contrib.sensors.python_sensor",
-    "standard.sensors.time": "sensors.time_sensor",
-    "standard.sensors.time_delta": "sensors.time_delta sensors.time_delta_sensor",
-    "standard.sensors.weekday": "sensors.weekday contrib.sensors.weekday_sensor",
-    "standard.hooks.filesystem": "hooks.filesystem contrib.hooks.fs_hook",
-    "standard.hooks.subprocess": "hooks.subprocess",
-    "standard.triggers.external_task": "triggers.external_task",
-    "standard.triggers.file": "triggers.file",
-    "standard.triggers.temporal": "triggers.temporal",
     "standard.utils.skipmixin": "models.skipmixin sdk.bases.skipmixin",
     "standard.utils.weekday": "utils.weekday",
     "standard.decorators.python": "decorators.python",
-    "common.sql.hooks.sql": "hooks.dbapi hooks.dbapi_hook",
-    "common.sql.operators.generic_transfer": "operators.generic_transfer",
-    "common.sql.operators.sql": "operators.sql operators.check_operator operators.postgres_operator operators.mysql_operator"
-    " operators.mssql_operator operators.sqlite_operator providers.postgres.operators.postgres providers.mysql.operators.mysql"
-    " providers.microsoft.mssql.operators.mssql providers.sqlite.operators.sqlite",
-    "common.sql.sensors.sql": "sensors.sql sensors.sql_sensor",
-    "postgres.hooks.postgres": "hooks.postgres_hook",
-    "mysql.hooks.mysql": "hooks.mysql_hook",
-    "http.hooks.http": "hooks.http_hook",
-    "http.operators.http": "operators.http_operator",
-    "http.sensors.http": "sensors.http_sensor",
-    "smtp.operators.smtp": "operators.email operators.email_operator",
-    "slack.hooks.slack": "hooks.slack_hook",
-    "slack.hooks.slack_webhook": "contrib.hooks.slack_webhook_hook",
-    "slack.operators.slack": "operators.slack_operator",
-    "slack.operators.slack_webhook": "contrib.operators.slack_webhook_operator",
-    "docker.operators.docker": "operators.docker_operator",
+    "common.sql.hooks.sql": "hooks.dbapi",
+    "common.sql.operators.sql": "operators.mssql_operator operators.sqlite_operator providers.postgres.operators.postgres"
+    " providers.mysql.operators.mysql providers.microsoft.mssql.operators.mssql providers.sqlite.operators.sqlite",
     "cncf.kubernetes.operators.pod": "contrib.operators.kubernetes_pod_operator providers.cncf.kubernetes.operators.kubernetes_pod",
     "amazon.aws.hooks.base_aws": "contrib.hooks.aws_hook",
-    "amazon.aws.hooks.s3": "hooks.S3_hook",
     "amazon.aws.operators.s3": "providers.amazon.aws.operators.s3_bucket providers.amazon.aws.operators.s3_copy_object"
     " providers.amazon.aws.operators.s3_delete_objects providers.amazon.aws.operators.s3_list",
-    "amazon.aws.sensors.s3": "sensors.s3_key_sensor providers.amazon.aws.sensors.s3_key",
+    "amazon.aws.sensors.s3": "providers.amazon.aws.sensors.s3_key",
 }
+"""The moves that _generated lacks, mostly because Airflow has no redirect for them."""
 
-MOVED = {f"airflow.{old}": f"airflow.providers.{new}" for new, olds in _TO_PROVIDERS.items() for old in olds.split()}
+MOVED = _generated.MOVED | {
+    f"airflow.{old}": f"airflow.providers.{new}" for new, olds in _TO_PROVIDERS.items() for old in olds.split()
+}
 """The modules whose content is in a provider today."""
 
 DECORATORS = ("airflow.decorators", "airflow.sdk", "airflow.sdk.definitions.decorators")

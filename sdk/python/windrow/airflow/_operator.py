@@ -121,8 +121,8 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         task_id: str,
         owner: str | None = None,
         email: Any = None,
-        email_on_retry: bool = True,
-        email_on_failure: bool = True,
+        email_on_retry: Any = NOTSET,
+        email_on_failure: Any = NOTSET,
         retries: int | None = None,
         retry_delay: Any = None,
         retry_exponential_backoff: Any = False,
@@ -130,7 +130,7 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
         retry_policy: Any = None,
         start_date: Any = None,
         end_date: Any = None,
-        execution_timeout: Any = None,
+        execution_timeout: Any = NOTSET,
         trigger_rule: str = "all_success",
         depends_on_past: bool = False,
         wait_for_downstream: bool = False,
@@ -173,6 +173,12 @@ class BaseOperator(Dependencies, _template.Templater, LoggingMixin, metaclass=_O
             }
         )
         self.owner, self.doc, self.doc_md = owner or conf.get("operators", "default_owner"), doc, doc_md
+        if email_on_retry is NOTSET:
+            email_on_retry = conf.getboolean("email", "default_email_on_retry")
+        if email_on_failure is NOTSET:
+            email_on_failure = conf.getboolean("email", "default_email_on_failure")
+        if execution_timeout is NOTSET:
+            execution_timeout = int(conf.get("core", "default_task_execution_timeout") or 0) or None
         self.email, self.email_on_retry, self.email_on_failure = email, email_on_retry, email_on_failure
         self.retries = conf.getint("core", "default_task_retries") if retries is None else int(retries)
         self.retry_delay = _span(

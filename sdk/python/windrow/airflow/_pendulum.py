@@ -7,6 +7,7 @@ import sys
 from typing import Any
 
 from .._errors import Fatal
+from .._standins import _refusal
 from . import _project
 
 
@@ -22,8 +23,10 @@ def adapt() -> None:
 
     def day_of_week(self: Any) -> Any:
         if not sys._getframe(1).f_globals.get("__name__", "").startswith(("pendulum", "airflow.providers.")):
-            raise Fatal(
-                "day_of_week counts from Monday today, and from Sunday in the project's version of Airflow: use isoweekday()"
+            _refusal.stop(
+                Fatal(
+                    "day_of_week counts from Monday today, and from Sunday in the project's version of Airflow: use isoweekday()"
+                )
             )
         return number.fget(self)
 

@@ -30,10 +30,12 @@ _TOOL = 3  # of sys.monitoring; it has no reserved use
 
 
 def refuse(conn_id: str, field: str, problem: str = "") -> NoReturn:
-    raise Fatal(
-        f"{problem or f'tasks cannot read {field} of connection {conn_id}'}, because a server logs in for them. If your code needs the value itself,"
-        f' store the URL or JSON of the connection as a secret, and set AIRFLOW_CONN_{conn_id.upper()} = "${{secrets.NAME}}" in [tool.windrow.env]',
-        type="hidden_credential",
+    _refusal.stop(
+        Fatal(
+            f"{problem or f'tasks cannot read {field} of connection {conn_id}'}, because a server logs in for them. If your code needs the value itself,"
+            f' store the URL or JSON of the connection as a secret, and set AIRFLOW_CONN_{conn_id.upper()} = "${{secrets.NAME}}" in [tool.windrow.env]',
+            type="hidden_credential",
+        )
     )
 
 
@@ -65,11 +67,8 @@ def _called(code: Any, offset: int, function: Any, first: Any) -> Any:
     return check_data(first, "an encoded text") if isinstance(first, str) else None
 
 
-def check_sql(data: str | bytes, what: str = "an SQL statement") -> None:
-    try:
-        check_data(data, what)
-    except Fatal as error:  # loops that insert rows often ignore errors
-        _refusal.stop(error)
+def check_sql(data: str | bytes) -> None:
+    check_data(data, "an SQL statement")
 
 
 def _returned(code: Any, offset: int, function: Any, first: Any) -> None:
@@ -97,7 +96,7 @@ def _check_sent(kind: type, name: str) -> None:
     def checked(self: Any, data: Any, *args: Any, **kwargs: Any) -> Any:
         parts = list(data) if name == "sendmsg" else [data]
         if _FORMS[0] in (sent := b"".join(parts)):
-            check_sql(_LOGIN.sub(b"", sent), "a message to a server")
+            check_data(_LOGIN.sub(b"", sent), "a message to a server")
         return send(self, parts if name == "sendmsg" else data, *args, **kwargs)
 
     setattr(kind, name, checked)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from .._errors import Fatal
+from .._standins import _refusal
 from .._tasks import _steps
 from . import _running
 
@@ -22,9 +23,9 @@ WITHOUT_EFFECT = {
 
 
 def refuse(what: str, advice: str = "", place: str = "") -> None:
-    """Records that a line of the user's code cannot run, by default the current one. In a running task, this is an error."""
+    """Records that a line of the user's code cannot run, by default the current one. In a running task, this fails the attempt."""
     if _running.context is not None:
-        raise Fatal(what + (f": {advice}" if advice else ""))
+        _refusal.stop(Fatal(what + (f": {advice}" if advice else "")))
     places = faults.setdefault(what + (f": {advice}" if advice else ""), [])
     if (place := place or _steps.caller()) not in places:
         places.append(place)

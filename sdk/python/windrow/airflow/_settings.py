@@ -9,7 +9,7 @@ from typing import Any
 
 from .._schema import _json
 from .._tasks import _host
-from . import _providers
+from . import _generated, _providers, _withheld
 from ._constants import NOTSET
 from ._exceptions import OTHERS, AirflowException, AirflowRuntimeError
 from ._placeholder import check_data
@@ -17,10 +17,12 @@ from ._placeholder import check_data
 
 def lookup_variable(key: str) -> str | None:
     """Returns a variable as a text, or None. As in Airflow, the environment takes precedence."""
-    if (text := os.environ.get(f"AIRFLOW_VAR_{key.upper()}")) is not None:
+    name = f"AIRFLOW_VAR_{key.upper()}"
+    if (text := os.environ.get(name)) is not None:
         return text
     stored = _host.ask(_host.VARIABLE, key.encode())
     if not stored:
+        _withheld.check(name)
         return None
     value = json.loads(stored)
     return (
@@ -95,26 +97,25 @@ class Variables:
         return Variable.get(key, default, self._is_json)
 
 
-_DEFAULTS = {
-    "API__BASE_URL": "", "WEBSERVER__BASE_URL": "", "CORE__DEFAULT_TIMEZONE": "utc", "CORE__DEFAULT_TASK_RETRIES": "0",
-    "CORE__DEFAULT_TASK_RETRY_DELAY": "300", "CORE__MAX_ACTIVE_RUNS_PER_DAG": "16", "CORE__EXECUTOR": "LocalExecutor",
-    "CORE__UNIT_TEST_MODE": "False", "CORE__DAG_RUN_CONF_OVERRIDES_PARAMS": "True", "EMAIL__EMAIL_CONN_ID": "smtp_default",
-    "LOGGING__LOGGING_LEVEL": "INFO", "OPERATORS__DEFAULT_OWNER": "airflow", "OPERATORS__DEFAULT_DEFERRABLE": "False",
-    "OPERATORS__DEFAULT_QUEUE": "default", "SENSORS__DEFAULT_TIMEOUT": "604800",
-    "KUBERNETES_EXECUTOR__WORKER_CONTAINER_REPOSITORY": "", "KUBERNETES_EXECUTOR__WORKER_CONTAINER_TAG": "",
-}  # fmt: skip
+_DEFAULTS = {**_generated.DEFAULTS, "API__BASE_URL": "", "WEBSERVER__BASE_URL": "", "CORE__EXECUTOR": "LocalExecutor"}
+
+_WITHOUT_PROVIDERS = ("core", "scheduler")
+"""Sections that no provider declares. Each DAG reads them, and loading providers is slow."""
+
+
+def is_set(section: str, key: str) -> bool:
+    """Reports whether the project has chosen a value for an option."""
+    return f"AIRFLOW__{section}__{key}".upper() in os.environ
 
 
 class _Configuration:
-    """Airflow's configuration: the environment variables AIRFLOW__SECTION__KEY, a few of Airflow's defaults, and those of providers."""
+    """Airflow's configuration: the environment variables AIRFLOW__SECTION__KEY, and the defaults of Airflow and its providers."""
 
     def get(self, section: str, key: str, fallback: Any = NOTSET, **_: Any) -> Any:
         name = f"{section.upper().replace('.', '_')}__{key.upper()}"
+        _withheld.check_setting(f"AIRFLOW__{name}")
         value = os.environ.get(f"AIRFLOW__{name}", _DEFAULTS.get(name))
-        if value is None and section not in (
-            "core",
-            "scheduler",
-        ):  # each DAG reads these, and loading providers is slow
+        if value is None and section not in _WITHOUT_PROVIDERS:
             value = _providers.default_setting(section.lower(), key.lower())
         if value is None:
             value = fallback

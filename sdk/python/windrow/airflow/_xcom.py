@@ -14,6 +14,7 @@ from typing import Any
 
 from .._errors import Fatal
 from .._schema import _json
+from .._standins import _refusal
 from .._tasks._state import State, state
 from . import _placeholder, _serde
 from ._constants import XCOM_RETURN_KEY
@@ -124,8 +125,10 @@ def select(values: Mapping[str, Any], key: str | None, has_keys: bool) -> list[A
     """Returns a list with the XCom of a key, or an empty one. With ``has_keys``, each key of the return value is one."""
     key = next(reversed(list(values)), "") if key is None else key
     if values.get(key) is _LOST:
-        raise Fatal(
-            f"the XCom {key} is larger than {_PART // 1000} kB, and its task still runs or was killed: push smaller values"
+        _refusal.stop(
+            Fatal(
+                f"the XCom {key} is larger than {_PART // 1000} kB, and its task still runs or was killed: push smaller values"
+            )
         )
     if key in values and not (has_keys and key != XCOM_RETURN_KEY and key in _keys(values)):
         return [_serde.decode(values[key])]
