@@ -1,6 +1,7 @@
 package main
 
 import (
+	"archive/tar"
 	"context"
 	"io/fs"
 	"os"
@@ -31,9 +32,10 @@ type Access struct {
 // accessLog lists what a script has opened, in order and without repetitions. Its caller can then tell whether the script
 // depends on files that the sandbox lacks. A nil log records nothing.
 type accessLog struct {
-	mu   sync.Mutex // the programs of a pipe run concurrently
-	seen map[Access]bool
-	list []Access
+	mu    sync.Mutex // the programs of a pipe run concurrently
+	seen  map[Access]bool
+	list  []Access
+	unset sync.Map // has the names of the variables that the script has not found
 }
 
 // add records an access to a name, which can be relative to dir. It returns the absolute path.
@@ -59,6 +61,35 @@ func (l *accessLog) all() []Access {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.list)
+}
+
+// unsetVariables returns the names of the variables that the script has looked for in vain.
+func (l *accessLog) unsetVariables() (names []string) {
+	if l == nil {
+		return nil
+	}
+	for key := range l.unset.Range {
+		if name, ok := key.(string); ok {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// loggedEnviron records the variables that an environment lacks.
+type loggedEnviron struct {
+	expand.Environ
+	log *accessLog
+}
+
+// Get implements expand.Environ.
+func (e loggedEnviron) Get(name string) expand.Variable {
+	v := e.Environ.Get(name)
+	if !v.IsSet() && e.log != nil {
+		e.log.unset.Store(name, true)
+	}
+	return v
 }
 
 func absolutePath(dir, name string) string {
@@ -100,7 +131,7 @@ func (p *process) useOperands() {
 	names := slices.DeleteFunc(slices.Clone(p.args), func(arg string) bool { return strings.HasPrefix(arg, "-") })
 	for i, name := range names {
 		switch p.name {
-		case "base64", "cat":
+		case "base64":
 			p.use(accessRead, name)
 		case "rm":
 			p.use(accessReplace, name)
@@ -122,12 +153,18 @@ func (p *process) useCopy(from, to string) {
 
 // stat is the interpreter's handler for tests such as [ -f FILE ].
 func (s *script) stat(ctx context.Context, path string, followSymlinks bool) (fs.FileInfo, error) {
+	if isProgramPath(path) && s.lookUp(path) {
+		return (&tar.Header{Name: path, Mode: 0o755, Size: 1}).FileInfo(), nil
+	}
 	s.accesses.add(accessRead, interp.HandlerCtx(ctx).Dir, path)
 	return interp.DefaultStatHandler()(ctx, path, followSymlinks)
 }
 
 // access is the interpreter's handler for tests such as [ -r FILE ].
 func (s *script) access(ctx context.Context, path string, mode interp.AccessMode) error {
+	if isProgramPath(path) && s.lookUp(path) {
+		return nil
+	}
 	s.accesses.add(accessRead, interp.HandlerCtx(ctx).Dir, path)
 	return interp.DefaultAccessHandler()(ctx, path, mode)
 }

@@ -2,8 +2,13 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"fmt"
 	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"strings"
@@ -64,6 +69,15 @@ END`,
 	`echo a > f; sed -i 's/a/b/' f; cat f; sed -i.bak 's/b/c/' f; ls; seq 4 | sed 'n;d'; seq 2 | sed G`,
 	`echo '$HOME/x' | sed 's/\$HOME/~/'; printf 'k=v # c\n' | sed 's/ *#.*$//'; echo "a.b" | sed 's/[.]/-/'`,
 	`echo a | sed 's/a/\$b\&/'`,
+	`echo abc | sed -E 's/a|ab/x/'; printf a | sed s/a/b/ | wc -c; printf 'a\nb' | sed 2d | wc -c`,
+	// details that change a result
+	`trap 'echo bye' INT TERM 0; f() { :; }; command -v f; type sed >/dev/null && hash grep && [ -x /bin/cat ] && echo found`,
+	`printf 'a\nb' > f; head -n 5 f | wc -c; tail -n 1 f | wc -c; tail -n +2 f | wc -c; echo abcdef | tail -c +4; seq 2 > g; head -n 1 f g; tail -n 1 f g`,
+	`printf 'a\001b\r\n' | tr '\001' , | tr -d '\015'; printf 'a\351\r' | tr -d '\r' | md5sum; echo 'a _b' | tr -s ' ' _; echo äb | cut -c3`,
+	`printf 'a 1\nb 2\n' | sort -r -k2n; printf '1e3\n2\n' | sort -n; dirname a/b/ ./a/b`,
+	`echo a | tee /dev/null /dev/stdout; cat /dev/null; mkdir a; touch a/b; find a/ -type f; find . -name none -exec echo ran {} +`,
+	`timeout -s 9 5 echo a; timeout 0 sleep 0.01; echo $?`,
+	`bash -euo pipefail -c 'false | cat'; echo $?`,
 	// dates
 	`date -u -d '2027-01-31' +%F; date -u -d '2027-01-31 +1 day' +%Y/%m/%d; date -u -d '2 days ago' +%F; date -u -d yesterday +%F; date -u -d @86400 +%s; date -u -d '2027-01-05 10:30' '+%-d %H:%M %A %j'`,
 	`date -u -d '2027-03-31 -1 month' +%F; date -u -d '2027-01-31T10:00:00Z' +%T`,
@@ -103,6 +117,37 @@ func TestScripts_cannotIgnoreWhatTheShellLacks(t *testing.T) {
 		`x=$(date -d '2025-03-31 last monday')`:         "date",
 		`printf '%05.1f' 3.14159`:                       "printf",
 		`cp --parents a b`:                              "cp",
+		`type dbt || true`:                              "dbt",
+		`hash dbt`:                                      "dbt",
+		`[ -x /usr/local/bin/dbt ] && dbt run`:          "dbt",
+		`/opt/tools/load || true`:                       "load",
+		`echo '#!/usr/bin/env python3' > a; ./a`:        "python3",
+		`set -C`:                                        "set",
+		`shopt -s xpg_echo`:                             "shopt",
+		`echo a | read -u 0 x`:                          "read",
+		`trap 'echo a' DEBUG`:                           "trap",
+		`echo 1.5 | xargs printf %.1f`:                  "printf",
+		`declare -i n=1+1`:                              "bash",
+		`exec 3> f`:                                     "bash",
+		`eval 'echo a >| f'`:                            "bash",
+		`echo 'echo a >&3' > f; . ./f`:                  "bash",
+		`echo > /dev/tcp/127.0.0.1/1`:                   "bash",
+		`x=$(head -c 8 /dev/urandom)`:                   "head",
+		`TZ=Asia/Tokyo date +%F`:                        "date",
+		`date +%s%N`:                                    "date",
+		`date -d '2027-01-31 10:00 +1 day'`:             "date",
+		`sort -k1.3`:                                    "sort",
+		`sort -k2h`:                                     "sort",
+		`uniq a b`:                                      "uniq",
+		`tr -d '[:cntrl:]'`:                             "tr",
+		`basename -s .csv a.csv`:                        "basename",
+		`rmdir -p a`:                                    "rmdir",
+		`mkdir a -p`:                                    "mkdir",
+		`find . -type l`:                                "find",
+		`find . ! -name a`:                              "find",
+		`find . -exec cat {} \; -delete`:                "find",
+		`echo '"a b"' | xargs -n 1 echo`:                "xargs",
+		`curl -w '%{time_total}' api`:                   "curl",
 		`ulimit -n 9`:                                   "ulimit",
 	} {
 		var out bytes.Buffer
@@ -110,6 +155,44 @@ func TestScripts_cannotIgnoreWhatTheShellLacks(t *testing.T) {
 		_, err := s.runChecked(t.Context(), text+"; echo continued", nil)
 		if refused, ok := errors.AsType[*refusal](err); !ok || refused.program != program || out.Len() > 0 {
 			t.Errorf("%s: got %v and the output %q, want a refusal of %s", text, err, &out, program)
+		}
+	}
+}
+
+func TestScripts_sendAndReadDataAsTheOriginals(t *testing.T) {
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/moved":
+			http.Redirect(w, r, "http://other:81/", http.StatusFound)
+		case "/slow":
+			<-r.Context().Done()
+		default:
+			body, _ := io.ReadAll(r.Body) // compared below
+			fmt.Fprintf(w, "%s %q %s", r.Method, body, r.Header["Authorization"])
+		}
+	}))
+	defer web.Close()
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if !strings.HasSuffix(address, ":81") {
+			return nil, errors.New("wrong port")
+		}
+		return new(net.Dialer).DialContext(ctx, network, web.Listener.Addr().String())
+	}
+	for text, want := range map[string]string{
+		`seq 2 | curl -d @- api:81`:                 `POST "12" []`,
+		`seq 2 | curl --data-binary @- -d a api:81`: `POST "1\n2\n&a" []`,
+		`curl -L -u a:b -d a api:81/moved`:          `GET "" []`,
+		`curl -m 0.01 api:81/slow; echo $?`:         "28",
+		`echo 12345678901234567 | jq .`:             "12345678901234567",
+		`A=b jq -nr env.A`:                          "b",
+		`seq 2 | jq -Rs .`:                          `"1\n2\n"`,
+		`seq 2 | jq -nc '[inputs]'`:                 "[1,2]",
+		`seq 2 | jq -c '[., input]'`:                "[1,2]",
+	} {
+		var out bytes.Buffer
+		s := &script{stdin: strings.NewReader(""), stdout: &out, stderr: io.Discard, dir: t.TempDir(), dial: dial}
+		if _, err := s.runChecked(t.Context(), text, nil); err != nil || strings.TrimSpace(out.String()) != want {
+			t.Errorf("%s: got %q, %v, want %q", text, &out, err, want)
 		}
 	}
 }

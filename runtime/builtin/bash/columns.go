@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,7 +27,13 @@ func cut(p *process) error {
 		return err
 	}
 	if *characters != "" {
-		return p.allLines(func(line string) error { return p.writeLine(strings.Join(chosen.of(strings.Split(line, "")), "")) })
+		return p.allLines(func(line string) error {
+			parts := make([]string, len(line)) // GNU's cut counts bytes, even with -c
+			for i := range parts {
+				parts[i] = line[i : i+1]
+			}
+			return p.writeLine(strings.Join(chosen.of(parts), ""))
+		})
 	}
 	if !set.Changed("output-delimiter") {
 		*out = *delimiter
@@ -80,6 +88,9 @@ func uniq(p *process) error {
 	if err := p.parse(set); err != nil {
 		return err
 	}
+	if len(p.args) > 1 {
+		return fmt.Errorf("%w: redirect the output instead of naming its file", errUsage)
+	}
 	n, held := 0, ""
 	flush := func() error {
 		if n == 0 || *repeated && n == 1 || *unique && n > 1 {
@@ -115,61 +126,72 @@ func tr(p *process) error {
 	if len(p.args) == 0 || len(p.args) == 1 && !*remove && !*squeeze {
 		return fmt.Errorf("%w: pass two sets of characters", errUsage)
 	}
-	from := charactersOf(p.args[0])
-	var to []rune
-	if len(p.args) > 1 {
-		to = charactersOf(p.args[1])
-	}
+	from, err1 := bytesOf(p.args[0])
+	last, err2 := bytesOf(p.args[len(p.args)-1])
 	text, err := io.ReadAll(p.stdin())
-	if err != nil {
+	if err := cmp.Or(err1, err2, err); err != nil {
 		return err
 	}
-	var out strings.Builder
-	previous := rune(-1)
-	for _, c := range string(text) {
-		i := slices.Index(from, c)
-		if *complement {
-			i = -i - 1 // below 0 for characters of the set
-			if i >= 0 {
-				i = len(to)
-			}
-		}
-		if i >= 0 {
-			if *remove {
-				continue
-			}
-			if len(to) > 0 {
-				c = to[min(i, len(to)-1)]
-			}
-			if *squeeze && c == previous {
-				continue
-			}
-			previous = c
-		} else {
-			previous = -1
-		}
-		out.WriteRune(c)
+	if *complement {
+		from = complementOf(from)
 	}
-	_, err = io.WriteString(p.Stdout, out.String())
+	if len(p.args) == 1 {
+		last = from
+	}
+	var out []byte
+	for _, c := range text {
+		if i := bytes.LastIndexByte(from, c); i >= 0 && *remove {
+			continue
+		} else if i >= 0 {
+			c = last[min(i, len(last)-1)]
+		}
+		isRepeated := len(out) > 0 && out[len(out)-1] == c
+		if !*squeeze || !isRepeated || !slices.Contains(last, c) {
+			out = append(out, c)
+		}
+	}
+	_, err = p.Stdout.Write(out)
 	return err
 }
 
-var classes = strings.NewReplacer("[:lower:]", "a-z", "[:upper:]", "A-Z", "[:digit:]", "0-9", "[:alpha:]", "A-Za-z", "[:alnum:]", "A-Za-z0-9",
-	"[:space:]", " \t\n\v\f\r", "[:blank:]", " \t", "[:punct:]", "!-/:-@[-`{-~", `\n`, "\n", `\t`, "\t", `\r`, "\r", `\0`, "\x00", `\\`, `\`)
+func complementOf(set []byte) (others []byte) {
+	for c := range 256 {
+		if !slices.Contains(set, byte(c)) {
+			others = append(others, byte(c))
+		}
+	}
+	return others
+}
 
-// charactersOf returns the characters of a set such as a-z or [:digit:].
-func charactersOf(set string) []rune {
-	var all []rune
-	text := []rune(classes.Replace(set))
+var (
+	classes = strings.NewReplacer("[:lower:]", "a-z", "[:upper:]", "A-Z", "[:digit:]", "0-9", "[:alpha:]", "A-Za-z", "[:alnum:]", "0-9A-Za-z",
+		"[:space:]", "\t\n\v\f\r ", "[:blank:]", "\t ", "[:punct:]", "!-/:-@[-`{-~")
+	// missingSet matches other classes, repetitions, and an escaped hyphen.
+	missingSet = regexp.MustCompile(`\[[:=].+[:=]\]|\[.+\*\d*\]|\\-`)
+	setEscape  = regexp.MustCompile(`\\([0-7]{1,3}|.)`)
+)
+
+// bytesOf returns the members of a set such as a-z or [:digit:]. GNU's tr knows no longer characters either.
+func bytesOf(set string) (all []byte, err error) {
+	text := classes.Replace(set)
+	if text == "" || missingSet.MatchString(text) {
+		return nil, fmt.Errorf("%w: the set %q", errUsage, set)
+	}
+	text = setEscape.ReplaceAllStringFunc(text, func(escape string) string {
+		if n, err := strconv.ParseUint(escape[1:], 8, 8); err == nil {
+			return string([]byte{byte(n)})
+		}
+		control, _ := strconv.Unquote(`"` + escape + `"`) // any other character stands for itself
+		return cmp.Or(control, escape[1:])
+	})
 	for i := 0; i < len(text); i++ {
+		all = append(all, text[i])
 		if i+2 < len(text) && text[i+1] == '-' && text[i] <= text[i+2] {
-			for c := text[i]; c <= text[i+2]; c++ {
-				all = append(all, c)
+			for c := text[i]; c < text[i+2]; c++ {
+				all = append(all, c+1)
 			}
 			i += 2
-			continue
 		}
-		all = append(all, text[i])
 	}
-	return all
+	return all, nil
 }

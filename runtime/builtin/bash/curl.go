@@ -8,11 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
+	"time"
 
 	"mvdan.cc/sh/v3/interp"
 )
@@ -21,15 +24,21 @@ import (
 const (
 	curlNoConnection = 7
 	curlFailed       = 22
+	curlTimeout      = 28
 )
 
 // request has the options of curl.
 type request struct {
 	*process
 	method, output, user, write                                                string
-	headers, data, raw, encoded                                                []string
+	data                                                                       []bodyPart
+	deadline                                                                   time.Time
+	headers                                                                    []string
 	silent, showErrors, fail, include, headOnly, follow, toName, asQuery, json bool
 }
+
+// bodyPart is the value of an option such as --data.
+type bodyPart struct{ option, text string }
 
 // curl sends an HTTP request. The host of the URL is the name or the address of a connection,
 // which adds the credentials.
@@ -38,11 +47,13 @@ func curl(p *process) error {
 	set := p.flags()
 	set.StringVarP(&r.method, "request", "X", "", "")
 	set.StringArrayVarP(&r.headers, "header", "H", nil, "")
-	set.StringArrayVarP(&r.data, "data", "d", nil, "")
-	set.StringArrayVar(&r.data, "data-binary", nil, "")
-	set.StringArrayVar(&r.raw, "data-raw", nil, "")
-	set.StringArrayVar(&r.encoded, "data-urlencode", nil, "")
-	jsonBody := set.String("json", "", "")
+	for option, short := range map[string]string{"data": "d", "data-binary": "", "data-raw": "", "data-urlencode": "", "json": ""} {
+		set.FuncP(option, short, "", func(text string) error {
+			r.data = append(r.data, bodyPart{option, text})
+			r.json = r.json || option == "json"
+			return nil
+		})
+	}
 	set.StringVarP(&r.output, "output", "o", "", "")
 	set.StringVarP(&r.user, "user", "u", "", "")
 	set.StringVarP(&r.write, "write-out", "w", "", "")
@@ -55,13 +66,16 @@ func curl(p *process) error {
 	set.BoolVarP(&r.toName, "remote-name", "O", false, "")
 	set.BoolVarP(&r.asQuery, "get", "G", false, "")
 	address := set.String("url", "", "")
-	_ = set.IntP("max-time", "m", 0, "") // the task has a limit
-	_ = set.Int("connect-timeout", 0, "")
+	limit := set.Float64P("max-time", "m", 0, "")
+	_ = set.Int("connect-timeout", 0, "") // the server connects, with its own limit
 	if err := p.parse(set); err != nil {
 		return err
 	}
-	if *jsonBody != "" {
-		r.data, r.json = append(r.data, *jsonBody), true
+	if strings.Contains(r.writeOut(0, 0), "%{") {
+		return fmt.Errorf("%w: a variable in %s", errUsage, r.write)
+	}
+	if *limit > 0 {
+		r.deadline = time.Now().Add(time.Duration(*limit * float64(time.Second)))
 	}
 	if *address != "" {
 		p.args = append(p.args, *address)
@@ -89,6 +103,10 @@ func (r *request) send(address string) error {
 			if !r.silent || r.showErrors {
 				fmt.Fprintln(r.Stderr, "curl:", err)
 			}
+			fmt.Fprint(r.Stdout, r.writeOut(0, 0))
+			if errors.Is(err, os.ErrDeadlineExceeded) {
+				return interp.ExitStatus(curlTimeout)
+			}
 			return interp.ExitStatus(curlNoConnection)
 		}
 		next := response.Header.Get("Location")
@@ -97,6 +115,7 @@ func (r *request) send(address string) error {
 			if err != nil {
 				return err
 			}
+			r.redirect(response.StatusCode, out.URL, to)
 			address = to.String()
 			_ = response.Body.Close()
 			continue
@@ -151,43 +170,67 @@ func (r *request) build(address string) (*http.Request, error) {
 	return out, nil
 }
 
-// body joins the data with &. The value @FILE is the content of a file.
+// body joins the data with &.
 func (r *request) body() ([]byte, error) {
-	parts := r.raw
-	for _, text := range r.data {
-		if name, isFile := strings.CutPrefix(text, "@"); isFile {
-			content, err := r.read(name)
-			if err != nil {
-				return nil, err
-			}
-			text = string(content)
-		}
-		parts = append(parts, text)
-	}
-	for _, text := range r.encoded {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok {
-			name, value = "", text
-		}
-		text = url.QueryEscape(value)
-		if name != "" {
-			text = name + "=" + text
-		}
-		parts = append(parts, text)
-	}
-	if parts == nil {
+	if r.data == nil {
 		return nil, nil
+	}
+	var parts []string
+	for _, part := range r.data {
+		text, err := r.encode(part)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, text)
 	}
 	return []byte(strings.Join(parts, "&")), nil
 }
 
+// encode returns a part of the body. The value @FILE is the content of a file.
+func (r *request) encode(part bodyPart) (string, error) {
+	if part.option == "data-urlencode" {
+		name, value, hasName := strings.Cut(part.text, "=")
+		switch {
+		case hasName:
+			return strings.TrimPrefix(name+"=", "=") + url.QueryEscape(value), nil
+		case strings.Contains(part.text, "@"):
+			return "", fmt.Errorf("%w: --data-urlencode with a file", errUsage)
+		}
+		return url.QueryEscape(part.text), nil
+	}
+	name, isFile := strings.CutPrefix(part.text, "@")
+	if !isFile || part.option == "data-raw" {
+		return part.text, nil
+	}
+	content, err := r.read(name)
+	if part.option == "data" {
+		return strings.NewReplacer("\r", "", "\n", "").Replace(string(content)), err
+	}
+	return string(content), err
+}
+
+// redirect removes what curl does not send again: the body of a POST, and the credentials if the host changes.
+func (r *request) redirect(status int, from, to *url.URL) {
+	if status < http.StatusTemporaryRedirect || r.asQuery {
+		r.data = nil
+	}
+	if from.Host != to.Host {
+		r.user = ""
+		r.headers = slices.DeleteFunc(r.headers, func(line string) bool {
+			name, _, _ := strings.Cut(strings.ToLower(line), ":")
+			return name == "authorization" || name == "cookie"
+		})
+	}
+}
+
 // exchange sends a request over a new stream. The host does TLS.
 func (r *request) exchange(out *http.Request) (*http.Response, error) {
-	conn, err := r.script.dial(r.ctx, "tcp", out.URL.Hostname())
+	port := cmp.Or(out.URL.Port(), map[string]string{"https": "443"}[out.URL.Scheme], "80")
+	conn, err := r.script.dial(r.ctx, "tcp", net.JoinHostPort(out.URL.Hostname(), port))
 	if err != nil {
 		return nil, err
 	}
-	if err := out.Write(conn); err != nil {
+	if err := errors.Join(conn.SetDeadline(r.deadline), out.Write(conn)); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	response, err := http.ReadResponse(bufio.NewReader(conn), out)
@@ -213,6 +256,7 @@ func (r *request) receive(response *http.Response, address string) error {
 		if !r.silent || r.showErrors {
 			fmt.Fprintf(r.Stderr, "curl: the requested URL returned error: %d\n", response.StatusCode)
 		}
+		fmt.Fprint(r.Stdout, r.writeOut(response.StatusCode, 0))
 		return interp.ExitStatus(curlFailed)
 	}
 	out := r.Stdout
@@ -237,10 +281,12 @@ func (r *request) receive(response *http.Response, address string) error {
 		fmt.Fprint(out, "\r\n")
 	}
 	n, err := io.Copy(out, response.Body)
-	if r.write != "" {
-		text := strings.NewReplacer("%{http_code}", fmt.Sprint(response.StatusCode), "%{response_code}", fmt.Sprint(response.StatusCode),
-			"%{size_download}", fmt.Sprint(n), `\n`, "\n").Replace(r.write)
-		fmt.Fprint(r.Stdout, text)
-	}
+	fmt.Fprint(r.Stdout, r.writeOut(response.StatusCode, n))
 	return err
+}
+
+// writeOut returns the text of the option -w.
+func (r *request) writeOut(status int, size int64) string {
+	code := fmt.Sprintf("%03d", status)
+	return strings.NewReplacer("%{http_code}", code, "%{response_code}", code, "%{size_download}", fmt.Sprint(size), `\n`, "\n", `\t`, "\t").Replace(r.write)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,11 +16,14 @@ import (
 func date(p *process) error {
 	set := p.flags()
 	text, file := set.StringP("date", "d", "now", ""), set.StringP("reference", "r", "", "")
-	_ = set.BoolP("universal", "u", false, "")
+	universal := set.BoolP("universal", "u", false, "")
 	iso := set.StringP("iso-8601", "I", "", "")
 	set.Lookup("iso-8601").NoOptDefVal = "date"
 	if err := p.parse(set); err != nil {
 		return err
+	}
+	if zone := p.Env.Get("TZ").String(); !*universal && !slices.Contains([]string{"", "UTC", "Etc/UTC", "GMT"}, zone) {
+		return fmt.Errorf("%w: this shell lacks the time zone %s: pass -u, or use a template or Python", errUsage, zone)
 	}
 	format := "%a %b %e %H:%M:%S UTC %Y"
 	switch {
@@ -29,8 +33,13 @@ func date(p *process) error {
 		return fmt.Errorf("%w: tasks cannot set the time", errUsage)
 	case *iso == "date":
 		format = "%Y-%m-%d"
-	case *iso != "":
+	case *iso == "seconds":
 		format = "%Y-%m-%dT%H:%M:%S+00:00"
+	case *iso != "":
+		return fmt.Errorf("%w: --iso-8601=%s", errUsage, *iso)
+	}
+	if strings.Contains(timefmt.Format(time.Time{}, strings.ReplaceAll(format, "%%", "")), "%") { // it keeps what it does not know
+		return fmt.Errorf("%w: this shell lacks a part of the format %s", errUsage, format)
 	}
 	if *file != "" {
 		info, err := os.Stat(p.use(accessRead, *file))
@@ -55,8 +64,14 @@ var absolute = []string{
 // relative is a part such as -3 days, next month or 2 hours ago.
 var relative = regexp.MustCompile(`(?i)(?:^|\s)(?:([-+]?)\s*(\d+)|(next|last))\s*(second|sec|minute|min|hour|day|week|fortnight|month|year)s?(\s+ago)?(?:\s|$)`)
 
+// zoneOrRelative matches a time of day with a signed number and a unit. GNU's date takes the number for a time zone.
+var zoneOrRelative = regexp.MustCompile(`(?:^|[\sT])\d+:[\d:.]+\s*[-+]\s*\d+\s*[a-zA-Z]`)
+
 // parseTime reads what people pass to date -d.
 func parseTime(text string, now time.Time) (time.Time, error) {
+	if zoneOrRelative.MatchString(text) {
+		return now, fmt.Errorf("%w %q: add a time zone after the time of day", errTime, text)
+	}
 	at := now
 	rest := " " + text + " "
 	for {

@@ -14,6 +14,9 @@ import (
 )
 
 func rmdir(p *process) error {
+	if err := p.parse(p.flags()); err != nil {
+		return err
+	}
 	for _, name := range p.args {
 		if entries, err := os.ReadDir(p.path(name)); err == nil && len(entries) > 0 {
 			return fmt.Errorf("%s: directory not empty", name)
@@ -163,7 +166,7 @@ func humanSize(n int64) string {
 // find prints the files below folders: find . -name '*.csv' -type f -delete.
 func find(p *process) error {
 	roots := 0
-	for roots < len(p.args) && !strings.HasPrefix(p.args[roots], "-") {
+	for roots < len(p.args) && strings.IndexAny(p.args[roots], "-!(") != 0 {
 		roots++
 	}
 	folders, rest := p.args[:roots], p.args[roots:]
@@ -180,7 +183,10 @@ func find(p *process) error {
 			if err != nil {
 				return err
 			}
-			name := folder + strings.TrimPrefix(file, p.path(folder))
+			name := folder
+			if inner, _ := filepath.Rel(p.path(folder), file); inner != "." { // both are absolute
+				name = strings.TrimSuffix(folder, "/") + "/" + inner
+			}
 			for _, test := range tests {
 				if !test(name, entry) {
 					return nil
@@ -189,7 +195,7 @@ func find(p *process) error {
 			found = append(found, name)
 			return nil
 		})
-		if err == nil {
+		if err == nil && len(found) > 0 {
 			err = action(found)
 		}
 		if err != nil {
@@ -212,7 +218,12 @@ func (p *process) conditions(args []string) (tests []condition, action func([]st
 		}
 		return nil
 	}
+	hasAction := false
 	for i := 0; i < len(args); i++ {
+		if hasAction {
+			return nil, nil, fmt.Errorf("%w: %s follows an action: use one action, at the end", errUsage, args[i])
+		}
+		hasAction = slices.Contains([]string{"-print", "-delete", "-exec"}, args[i])
 		switch args[i] {
 		case "-print":
 			continue
@@ -254,6 +265,9 @@ func conditionOf(name, value string) (condition, error) {
 			return ok && err == nil
 		}, nil
 	case "-type":
+		if value != "d" && value != "f" {
+			return nil, fmt.Errorf("%w: there is no type %s", errUsage, value)
+		}
 		return func(_ string, entry fs.DirEntry) bool { return entry.IsDir() == (value == "d") }, nil
 	case "-maxdepth", "-mindepth", "-mmin", "-mtime":
 	default:

@@ -32,19 +32,20 @@ func jq(p *process) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	inputs, err := p.values(*slurp, *none, *rawInput)
+	inputs, err := p.values(*slurp, *none && !strings.Contains(filter, "input"), *rawInput)
 	if err != nil {
 		return err
 	}
-	code, err := gojq.Compile(query, gojq.WithVariables(names), gojq.WithInputIter(gojq.NewIter(inputs...)), gojq.WithEnvironLoader(func() []string { return nil }))
+	unread := gojq.NewIter(inputs...)
+	code, err := gojq.Compile(query, gojq.WithVariables(names), gojq.WithInputIter(unread), gojq.WithEnvironLoader(p.exported))
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
 	if *none {
-		inputs = []any{nil}
+		unread = gojq.NewIter[any](nil)
 	}
 	var last any
-	for _, input := range inputs {
+	for input, ok := unread.Next(); ok; input, ok = unread.Next() {
 		results := code.RunWithContext(p.ctx, input, values...)
 		for {
 			result, ok := results.Next()
@@ -97,18 +98,22 @@ func (p *process) values(slurp, none, raw bool) ([]any, error) {
 	if none && len(p.args) == 0 {
 		return all, nil
 	}
+	var whole strings.Builder
 	for _, name := range p.files() {
 		text, err := p.read(name)
 		if err != nil {
 			return nil, err
 		}
 		if raw {
+			whole.Write(text)
 			for line := range strings.Lines(string(text)) {
 				all = append(all, strings.TrimSuffix(line, "\n"))
 			}
 			continue
 		}
-		for d := json.NewDecoder(bytes.NewReader(text)); ; {
+		d := json.NewDecoder(bytes.NewReader(text))
+		d.UseNumber() // a float would change large IDs
+		for {
 			var value any
 			if err := d.Decode(&value); errors.Is(err, io.EOF) {
 				break
@@ -117,6 +122,9 @@ func (p *process) values(slurp, none, raw bool) ([]any, error) {
 			}
 			all = append(all, value)
 		}
+	}
+	if slurp && raw {
+		return []any{whole.String()}, nil
 	}
 	if slurp {
 		all = []any{all}

@@ -33,6 +33,7 @@ type Ended struct {
 	ExitCode int      `json:"exit_code"`
 	Output   string   `json:"output"` // with stderr
 	Files    []Access `json:"files,omitempty"`
+	Unset    []string `json:"unset,omitempty"` // variables
 }
 
 var _ = guest.Handle("bash", func(ctx *guest.Context, in Input) (any, error) {
@@ -53,7 +54,7 @@ var _ = guest.Handle("bash", func(ctx *guest.Context, in Input) (any, error) {
 	case err != nil:
 		return nil, err
 	case in.Check != nil && !*in.Check, in.ReportFiles && code == 0:
-		return Ended{code, valid(&all), s.accesses.all()}, nil
+		return Ended{code, valid(&all), s.accesses.all(), s.accesses.unsetVariables()}, nil
 	case code != 0:
 		return nil, guest.Errorf("command_failed", "exit code %d%s", code, stderr.reason())
 	}

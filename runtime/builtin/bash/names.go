@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -9,6 +10,11 @@ import (
 )
 
 func basename(p *process) error {
+	if len(p.args) > 0 && isOption(p.args[0]) { // a suffix can start with a hyphen, too
+		if err := p.parse(p.flags()); err != nil {
+			return err
+		}
+	}
 	if len(p.args) == 0 {
 		return fmt.Errorf("%w: pass a path", errUsage)
 	}
@@ -20,8 +26,16 @@ func basename(p *process) error {
 }
 
 func dirname(p *process) error {
+	if err := p.parse(p.flags()); err != nil {
+		return err
+	}
 	for _, path := range p.args {
-		if err := p.writeLine(filepath.Dir(path)); err != nil {
+		dir, _ := filepath.Split(strings.TrimRight(path, "/"))
+		top := "."
+		if filepath.IsAbs(path) {
+			top = "/"
+		}
+		if err := p.writeLine(cmp.Or(strings.TrimRight(dir, "/"), top)); err != nil {
 			return err
 		}
 	}

@@ -20,6 +20,7 @@ func (p *process) call(ctx context.Context, args []string) error {
 	streams := p.HandlerContext
 	ctx = interp.WithHandlerContext(ctx, streams)
 	if interp.IsBuiltin(args[0]) {
+		p.script.checkBuiltin(ctx, args)
 		return streams.Builtin(ctx, args)
 	}
 	return p.script.execute(ctx, args)
@@ -39,6 +40,10 @@ func shell(p *process) error {
 			return p.nested(p.args[1], options, p.args[2:])
 		}
 		if p.args[0] != "-l" && p.args[0] != "--login" {
+			options = append(options, p.args[0])
+		}
+		if strings.HasSuffix(p.args[0], "o") && len(p.args) > 1 { // as in -o pipefail
+			p.args = p.args[1:]
 			options = append(options, p.args[0])
 		}
 		p.args = p.args[1:]
@@ -116,24 +121,30 @@ func env(p *process) error {
 		}
 		p.args = p.args[1:]
 	}
+	p.Env = all
 	if len(p.args) > 0 {
-		p.Env = all
 		return p.call(p.ctx, p.args)
 	}
-	var failed error
-	all.Each(func(name string, v expand.Variable) bool {
+	return p.writeText(strings.Join(append(p.exported(), ""), "\n"))
+}
+
+// exported returns the environment of the program, as NAME=VALUE.
+func (p *process) exported() (list []string) {
+	for name, v := range p.Env.Each {
 		if v.Exported && v.Kind == expand.String {
-			failed = p.writeLine(name + "=" + v.Str)
+			list = append(list, name+"="+v.Str)
 		}
-		return failed == nil
-	})
-	return failed
+	}
+	return list
 }
 
 // timeout runs a command with a time limit.
 func timeout(p *process) error {
-	for len(p.args) > 0 && strings.HasPrefix(p.args[0], "-") { // signals make no difference here
-		p.args = p.args[1:]
+	set := p.flags()
+	set.SetInterspersed(false)
+	_, _ = set.StringP("signal", "s", "", ""), set.StringP("kill-after", "k", "", "") // any signal ends a program here
+	if err := p.parse(set); err != nil {
+		return err
 	}
 	if len(p.args) == 0 {
 		return fmt.Errorf("%w: pass a time and a command", errUsage)
@@ -141,6 +152,9 @@ func timeout(p *process) error {
 	limit, err := durationOf(p.args[0])
 	if err != nil {
 		return err
+	}
+	if limit == 0 {
+		return p.call(p.ctx, p.args[1:])
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, limit)
 	defer cancel()
@@ -171,6 +185,8 @@ func xargs(p *process) error {
 		words = strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
 	case *delimiter != "":
 		words = strings.Split(strings.TrimSuffix(string(text), "\n"), strings.ReplaceAll(*delimiter, `\n`, "\n"))
+	case strings.ContainsAny(string(text), `"'\`):
+		return fmt.Errorf("%w: the input has quotes or backslashes: pass -0 or -d", errUsage)
 	case *replace != "":
 		words = strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 	}

@@ -32,6 +32,7 @@ func compilePattern(text string, extended, fold bool) (*regexp.Regexp, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)
 	}
+	re.Longest() // as POSIX requires
 	return re, nil
 }
 

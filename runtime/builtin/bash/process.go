@@ -84,6 +84,12 @@ func (p *process) open(name string) (io.ReadCloser, error) {
 	if name == "-" || name == "/dev/stdin" {
 		return io.NopCloser(p.stdin()), nil
 	}
+	if name == os.DevNull {
+		return io.NopCloser(strings.NewReader("")), nil
+	}
+	if isDevice(name) {
+		return nil, fmt.Errorf("%w: the sandbox lacks %s", errUsage, name)
+	}
 	file, err := os.Open(p.use(accessRead, name))
 	if err != nil {
 		return nil, err
@@ -107,6 +113,11 @@ var errStop = errors.New("stop")
 
 // lines calls a function with each line of a file, without its newline.
 func (p *process) lines(name string, do func(line string) error) error {
+	return p.rawLines(name, func(line string) error { return do(strings.TrimSuffix(line, "\n")) })
+}
+
+// rawLines is like lines, but keeps the newlines. The last line can lack one.
+func (p *process) rawLines(name string, do func(line string) error) error {
 	file, err := p.open(name)
 	if err != nil {
 		return err
@@ -116,7 +127,7 @@ func (p *process) lines(name string, do func(line string) error) error {
 	for {
 		line, err := reader.ReadString('\n')
 		if line != "" {
-			if failed := do(strings.TrimSuffix(line, "\n")); failed != nil {
+			if failed := do(line); failed != nil {
 				return ignoreStop(failed)
 			}
 		}
@@ -155,7 +166,9 @@ func (p *process) files() []string {
 }
 
 // writeLine writes a line to stdout.
-func (p *process) writeLine(line string) error {
-	_, err := io.WriteString(p.Stdout, line+"\n")
+func (p *process) writeLine(line string) error { return p.writeText(line + "\n") }
+
+func (p *process) writeText(text string) error {
+	_, err := io.WriteString(p.Stdout, text)
 	return err
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/u-root/u-root/pkg/core"
 	"github.com/u-root/u-root/pkg/core/base64"
-	"github.com/u-root/u-root/pkg/core/cat"
 	"github.com/u-root/u-root/pkg/core/chmod"
 	"github.com/u-root/u-root/pkg/core/cp"
 	"github.com/u-root/u-root/pkg/core/mkdir"
@@ -27,8 +27,6 @@ func findRunner(name string) func(*process) error {
 	switch name {
 	case "base64":
 		return ofURoot(base64.New)
-	case "cat":
-		return ofURoot(cat.New)
 	case "chmod":
 		return ofURoot(chmod.New)
 	case "cp":
@@ -50,7 +48,7 @@ func findRunner(name string) func(*process) error {
 // own returns the programs of this package.
 func own() map[string]func(*process) error {
 	return map[string]func(*process) error{
-		"basename": basename, "bash": shell, "curl": curl, "cut": cut, "date": date, "dirname": dirname, "env": env,
+		"basename": basename, "bash": shell, "cat": cat, "curl": curl, "cut": cut, "date": date, "dirname": dirname, "env": env,
 		"find": find, "grep": grep, "gunzip": zip, "gzip": zip, "head": head, "hostname": hostname, "jq": jq, "ls": ls, "md5sum": checksum, "nproc": nproc, "rmdir": rmdir, "sed": sed,
 		"seq": seq, "sh": shell, "sha1sum": checksum, "sha256sum": checksum, "sha512sum": checksum, "sleep": sleep, "sort": sortLines, "tac": tac, "tail": tailLines, "tar": archiver, "tee": tee, "timeout": timeout,
 		"tr": tr, "uname": uname, "uniq": uniq, "wc": wc, "whoami": whoami, "xargs": xargs, "zcat": zip,
@@ -60,6 +58,9 @@ func own() map[string]func(*process) error {
 // ofURoot runs a program of u-root.
 func ofURoot(create func() core.Command) func(*process) error {
 	return func(p *process) error {
+		if err := p.checkOperands(); err != nil {
+			return err
+		}
 		p.useOperands()
 		c := create()
 		c.SetIO(p.stdin(), p.Stdout, p.Stderr)
@@ -76,14 +77,35 @@ func ofURoot(create func() core.Command) func(*process) error {
 	}
 }
 
+// checkOperands refuses what the programs of u-root would take for ordinary files.
+func (p *process) checkOperands() error {
+	for i, arg := range p.args {
+		if arg == "--" {
+			break
+		}
+		if i > 0 && isOption(arg) && !isOption(p.args[i-1]) {
+			return fmt.Errorf("%w: put %s first", errUsage, arg)
+		}
+		if isDevice(arg) {
+			return fmt.Errorf("%w: the sandbox lacks %s", errUsage, arg)
+		}
+	}
+	return nil
+}
+
 // execute runs a program, as the shell's handler.
 func (s *script) execute(ctx context.Context, args []string) error {
-	p := &process{HandlerContext: interp.HandlerCtx(ctx), ctx: ctx, name: args[0], args: args[1:], script: s}
-	if dir, name := filepath.Split(args[0]); dir != "" && !strings.HasSuffix(dir, "bin/") {
-		p.args = args
-		return p.end(shell(p))
-	} else if run := findRunner(name); run != nil {
-		p.name = name
+	p := &process{HandlerContext: interp.HandlerCtx(ctx), ctx: ctx, name: filepath.Base(args[0]), args: args[1:], script: s}
+	run := findRunner(p.name)
+	if strings.Contains(args[0], "/") && !isProgramPath(args[0]) {
+		run = nil
+		if text, err := p.read(args[0]); err == nil {
+			var options []string
+			p.name, options = interpreterOf(string(text))
+			p.args, run = slices.Concat(options, args), findRunner(p.name)
+		}
+	}
+	if run != nil {
 		return p.end(run(p))
 	}
 	problem := "command not found: " + advice(p.name)
@@ -92,22 +114,67 @@ func (s *script) execute(ctx context.Context, args []string) error {
 	return interp.ExitStatus(exitNotFound)
 }
 
-// prepareCall checks each command before it runs. It lets `command -v` and `which` find the programs, which are no files.
-func (s *script) prepareCall(_ context.Context, args []string) ([]string, error) {
-	s.checkBuiltin(args)
-	if len(args) == 3 && args[0] == "command" && args[1] == "-v" || len(args) == 2 && args[0] == "which" {
-		name := args[len(args)-1]
-		if findRunner(name) != nil {
-			return []string{"echo", filepath.Join(binaries, name)}, nil
-		}
-		if !interp.IsBuiltin(name) {
-			s.refuse(name, "command not found: "+advice(name))
-		}
-		if args[0] == "which" {
-			return []string{"false"}, nil
-		}
+// isProgramPath reports whether a path is in one of the system's folders for programs.
+func isProgramPath(path string) bool {
+	return slices.Contains([]string{binaries, "/bin", "/sbin", "/usr/sbin", "/usr/local/bin"}, filepath.Dir(path))
+}
+
+// interpreterOf returns the program that runs an executable file, and its options.
+func interpreterOf(text string) (string, []string) {
+	if strings.HasPrefix(text, "\x7fELF") {
+		return "ld.so", nil
+	}
+	line, _, _ := strings.Cut(text, "\n")
+	line, hasShebang := strings.CutPrefix(line, "#!")
+	if words := strings.Fields(line); hasShebang && len(words) > 0 {
+		return filepath.Base(words[0]), words[1:]
+	}
+	return "bash", nil
+}
+
+// lookUp reports whether the shell has a program for which a script looks. A missing one is refused, because the script would skip its work.
+func (s *script) lookUp(path string) bool {
+	name := filepath.Base(path)
+	found := findRunner(name) != nil
+	if !found && !interp.IsBuiltin(name) && !s.functions[name] {
+		s.refuse(name, "command not found: "+advice(name))
+	}
+	return found
+}
+
+// prepareCall checks each command before it runs. It lets `command -v` and the like find the programs, which are no files.
+func (s *script) prepareCall(ctx context.Context, args []string) ([]string, error) {
+	s.checkBuiltin(ctx, args)
+	switch name := args[0]; {
+	case s.functions[name] || len(args) == 1:
+	case name == "trap":
+		return s.withoutSignals(args), nil
+	case name == "which", name == "type", name == "hash", name == "command" && args[1] == "-v":
+		return s.answerLookup(args), nil
 	}
 	return args, nil
+}
+
+// answerLookup returns a command that prints what which, type, hash or command -v would.
+func (s *script) answerLookup(args []string) []string {
+	var lines []string
+	for _, name := range slices.DeleteFunc(slices.Clone(args[1:]), isOption) {
+		path := filepath.Join(binaries, filepath.Base(name))
+		switch found := s.lookUp(name); {
+		case !found && (args[0] == "which" || args[0] == "hash"):
+			return []string{"false"}
+		case !found:
+			return args
+		case args[0] == "hash":
+		case args[1] == "-t":
+			lines = append(lines, "file\n")
+		case args[0] == "type" && !isOption(args[1]):
+			lines = append(lines, name+" is "+path+"\n")
+		default:
+			lines = append(lines, path+"\n")
+		}
+	}
+	return []string{"printf", "%s", strings.Join(lines, "")}
 }
 
 // advice says what to use instead of a program that does not exist.

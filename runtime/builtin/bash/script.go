@@ -25,6 +25,7 @@ type script struct {
 	dir            string // /tmp by default
 	name           string // $0, bash by default
 	accesses       *accessLog
+	functions      map[string]bool // the names that the script defines
 	// refuse is called for each missing program or part of one. See runChecked.
 	refuse func(program, problem string)
 }
@@ -40,13 +41,16 @@ func (s *script) run(ctx context.Context, text string, params ...string) (int, e
 		_, err = io.WriteString(s.stderr, err.Error()+"\n")
 		return syntaxError, err
 	}
+	s.checkSyntax(file)
+	s.functions = functionsOf(file)
 	if s.dir == "" {
 		s.dir = os.TempDir()
 	}
 	runner, err := interp.New(
-		interp.Env(expand.ListEnviron(s.environment()...)), interp.Dir(s.dir), interp.StdIO(s.stdin, s.stdout, s.stderr),
+		interp.Env(loggedEnviron{expand.ListEnviron(s.environment()...), s.accesses}), interp.Dir(s.dir), interp.StdIO(s.stdin, s.stdout, s.stderr),
 		interp.Params(append([]string{"--"}, params...)...), interp.OpenHandler(s.open), interp.CallHandler(s.prepareCall),
 		interp.StatHandler(s.stat), interp.AccessHandler(s.access), interp.ReadDirHandler2(s.globber(file)),
+		interp.ProcSubstHandler(s.substitute),
 		interp.ExecHandlers(func(interp.ExecHandlerFunc) interp.ExecHandlerFunc { return s.execute }),
 	)
 	if err != nil {
@@ -60,6 +64,17 @@ func (s *script) run(ctx context.Context, text string, params ...string) (int, e
 		return int(code), nil
 	}
 	return 0, err
+}
+
+func functionsOf(file *syntax.File) map[string]bool {
+	names := map[string]bool{}
+	syntax.Walk(file, func(node syntax.Node) bool {
+		if f, ok := node.(*syntax.FuncDecl); ok && f.Name != nil {
+			names[f.Name.Value] = true
+		}
+		return true
+	})
+	return names
 }
 
 // environment returns the variables of the script. Its own replace the defaults.
@@ -87,12 +102,20 @@ func (s *script) open(ctx context.Context, path string, flag int, perm os.FileMo
 	case "/dev/stderr", "/dev/fd/2", "/dev/tty":
 		return device{strings.NewReader(""), streams.Stderr}, nil
 	}
+	if isDevice(path) {
+		s.refuse("bash", "the sandbox lacks "+path)
+	}
 	s.accesses.add(accessOf(flag), streams.Dir, path)
 	file, err := interp.DefaultOpenHandler()(ctx, path, flag, perm)
 	if errors.Is(err, os.ErrPermission) {
 		err = errors.New(path + ": tasks can write only to /tmp")
 	}
 	return file, err
+}
+
+// isDevice reports whether Linux itself provides a file.
+func isDevice(path string) bool {
+	return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/") || strings.HasPrefix(path, "/sys/")
 }
 
 // device is a file that needs no closing.

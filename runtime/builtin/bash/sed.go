@@ -12,6 +12,8 @@ import (
 // editor runs a script of sed.
 type editor struct {
 	*process
+	hasNewline  bool // the last line of a file can lack it, and then so does the output
+	owesNewline bool // more output must start with one
 	commands    []*sedCommand
 	quiet       bool
 	out         io.Writer
@@ -56,7 +58,7 @@ func sed(p *process) error {
 	}
 	for _, name := range p.args {
 		var edited bytes.Buffer
-		e.out, e.n, e.ended = &edited, 0, false
+		e.out, e.n, e.ended, e.owesNewline = &edited, 0, false, false
 		if err := e.edit([]string{name}); err != nil {
 			return err
 		}
@@ -74,7 +76,7 @@ func sed(p *process) error {
 
 func (e *editor) edit(files []string) error {
 	for _, name := range files {
-		if err := e.process.lines(name, func(line string) error { e.lines = append(e.lines, line); return nil }); err != nil {
+		if err := e.rawLines(name, func(line string) error { e.lines = append(e.lines, line); return nil }); err != nil {
 			return err
 		}
 	}
@@ -92,7 +94,10 @@ func (e *editor) edit(files []string) error {
 	return nil
 }
 
-func (e *editor) next() { e.line, e.lines, e.n = e.lines[0], e.lines[1:], e.n+1 }
+func (e *editor) next() {
+	e.line, e.hasNewline = strings.CutSuffix(e.lines[0], "\n")
+	e.lines, e.n = e.lines[1:], e.n+1
+}
 
 // finish prints the line after all commands.
 func (e *editor) finish() error {
@@ -109,7 +114,15 @@ func (e *editor) finish() error {
 }
 
 func (e *editor) write(text string) error {
-	_, err := io.WriteString(e.out, text+"\n")
+	if e.owesNewline {
+		text = "\n" + text
+	}
+	isAppending := len(e.after) > 1
+	e.owesNewline = !e.hasNewline && !isAppending
+	if !e.owesNewline {
+		text += "\n"
+	}
+	_, err := io.WriteString(e.out, text)
 	return err
 }
 

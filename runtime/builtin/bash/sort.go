@@ -28,7 +28,6 @@ func sortLines(p *process) error {
 	var o order
 	set := p.flags()
 	set.BoolVarP(&o.numeric, "numeric-sort", "n", false, "")
-	set.BoolVarP(&o.numeric, "general-numeric-sort", "g", false, "")
 	set.BoolVarP(&o.reverse, "reverse", "r", false, "")
 	set.BoolVarP(&o.fold, "ignore-case", "f", false, "")
 	set.BoolVarP(&o.human, "human-numeric-sort", "h", false, "")
@@ -69,7 +68,7 @@ func sortLines(p *process) error {
 	return err
 }
 
-var keyForm = regexp.MustCompile(`^(\d+)(?:\.\d+)?([a-zA-Z]*)(?:,(\d+)(?:\.\d+)?([a-zA-Z]*))?$`)
+var keyForm = regexp.MustCompile(`^(\d+)([nr]*)(?:,(\d+)([nr]*))?$`)
 
 func parseKey(text string) (key, error) {
 	m := keyForm.FindStringSubmatch(text)
@@ -79,17 +78,21 @@ func parseKey(text string) (key, error) {
 	first, _ := strconv.Atoi(m[1]) // digits
 	last, _ := strconv.Atoi(m[3])  // digits, or empty
 	options := m[2] + m[4]
-	return key{first, last, strings.ContainsAny(options, "ng"), strings.Contains(options, "r")}, nil
+	return key{first, last, strings.Contains(options, "n"), strings.Contains(options, "r")}, nil
 }
 
 func (o *order) compare(a, b string) int {
 	if len(o.keys) == 0 {
-		return reversed(o.values(a, b, o.numeric), o.reverse)
+		return reversed(o.values(a, b), o.reverse)
 	}
 	for _, k := range o.keys {
-		c := o.values(o.part(a, k), o.part(b, k), o.numeric || k.numeric)
+		by := o
+		if k.numeric || k.reverse { // a key with options inherits none
+			by = &order{numeric: k.numeric, reverse: k.reverse}
+		}
+		c := by.values(o.part(a, k), o.part(b, k))
 		if c != 0 {
-			return reversed(c, o.reverse || k.reverse)
+			return reversed(c, by.reverse)
 		}
 	}
 	return 0
@@ -121,11 +124,11 @@ func (o *order) part(line string, k key) string {
 	return strings.Join(fields[k.first-1:last], separator)
 }
 
-func (o *order) values(a, b string, numeric bool) int {
+func (o *order) values(a, b string) int {
 	switch {
 	case o.human:
 		return cmp.Compare(sizeOf(a), sizeOf(b))
-	case numeric:
+	case o.numeric:
 		return cmp.Compare(numberOf(a), numberOf(b))
 	case o.version:
 		return compareVersions(a, b)
@@ -135,7 +138,7 @@ func (o *order) values(a, b string, numeric bool) int {
 	return strings.Compare(a, b)
 }
 
-var leadingNumber = regexp.MustCompile(`^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
+var leadingNumber = regexp.MustCompile(`^\s*[-+]?(\d+\.?\d*|\.\d+)`)
 
 // numberOf returns the number at the beginning of a text, or 0.
 func numberOf(text string) float64 {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -34,9 +35,9 @@ func head(p *process) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	for _, name := range p.files() {
+	return p.withTitles(func(name string) error {
 		left, held := n, []string(nil)
-		err := p.lines(name, func(line string) error {
+		return p.rawLines(name, func(line string) error {
 			if n < 0 {
 				if held = append(held, line); len(held) <= -n {
 					return nil
@@ -45,55 +46,65 @@ func head(p *process) error {
 			} else if left--; left < 0 {
 				return errStop
 			}
-			return p.writeLine(line)
+			return p.writeText(line)
 		})
-		if err != nil {
+	})
+}
+
+// withTitles calls a function for each file. If there are several, it prints their names, as head and tail do.
+func (p *process) withTitles(do func(name string) error) error {
+	gap := ""
+	for _, name := range p.files() {
+		if len(p.args) > 1 {
+			if err := p.writeLine(gap + "==> " + name + " <=="); err != nil {
+				return err
+			}
+		}
+		if err := do(name); err != nil {
 			return err
 		}
+		gap = "\n"
 	}
 	return nil
 }
 
-// tailLines is tail: it prints the last lines or bytes. With +N, it starts at line N.
+// tailLines is tail: it prints the last lines or bytes. With +N, it starts at line or byte N.
 func tailLines(p *process) error {
 	set, lines, bytes := p.countFlags()
 	if err := p.parse(set); err != nil {
 		return err
 	}
+	if strings.HasPrefix(*bytes, "+") {
+		return p.part(*bytes, func(all []byte, n int) []byte { return all[within(max(n-1, 0), len(all)):] })
+	}
 	if *bytes != "" {
-		return p.part(*bytes, func(all []byte, n int) []byte { return all[len(all)-within(n, len(all)):] })
+		return p.part(*bytes, func(all []byte, n int) []byte { return all[len(all)-within(max(n, -n), len(all)):] })
 	}
 	n, err := strconv.Atoi(*lines)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	n = max(n, -n)
-	for _, name := range p.files() {
+	return p.withTitles(func(name string) error {
 		if strings.HasPrefix(*lines, "+") {
-			err = p.from(name, n)
-		} else {
-			err = p.last(name, n)
+			return p.from(name, n)
 		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+		return p.last(name, max(n, -n))
+	})
 }
 
 func (p *process) from(name string, first int) error {
 	at := 0
-	return p.lines(name, func(line string) error {
+	return p.rawLines(name, func(line string) error {
 		if at++; at < first {
 			return nil
 		}
-		return p.writeLine(line)
+		return p.writeText(line)
 	})
 }
 
 func (p *process) last(name string, n int) error {
 	var held []string
-	err := p.lines(name, func(line string) error {
+	err := p.rawLines(name, func(line string) error {
 		if held = append(held, line); len(held) > n {
 			held = held[1:]
 		}
@@ -102,7 +113,7 @@ func (p *process) last(name string, n int) error {
 	if err != nil || len(held) == 0 {
 		return err
 	}
-	return p.writeLine(strings.Join(held, "\n"))
+	return p.writeText(strings.Join(held, ""))
 }
 
 // part prints a part of each file, which a number of bytes selects.
@@ -111,16 +122,29 @@ func (p *process) part(count string, of func(all []byte, n int) []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	for _, name := range p.files() {
+	return p.withTitles(func(name string) error {
 		all, err := p.read(name)
-		if err != nil {
-			return err
+		if err == nil {
+			_, err = p.Stdout.Write(of(all, n))
 		}
-		if _, err := p.Stdout.Write(of(all, n)); err != nil {
-			return err
-		}
+		return err
+	})
+}
+
+// cat prints files. A missing one does not keep it from printing the others.
+func cat(p *process) (failed error) {
+	if err := p.parse(p.flags()); err != nil {
+		return err
 	}
-	return nil
+	for _, name := range p.files() {
+		file, err := p.open(name)
+		if err == nil {
+			_, err = io.Copy(p.Stdout, file)
+			_ = file.Close() // it was only read
+		}
+		failed = cmp.Or(p.end(err), failed)
+	}
+	return failed
 }
 
 func (p *process) read(name string) ([]byte, error) {
@@ -167,7 +191,7 @@ func tee(p *process) error {
 	}
 	out := each{p.Stdout}
 	for _, name := range p.args {
-		file, err := os.OpenFile(p.use(accessOf(mode), name), mode, 0o644)
+		file, err := p.script.open(p.ctx, name, mode, 0o644)
 		if err != nil {
 			return err
 		}
