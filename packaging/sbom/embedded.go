@@ -66,7 +66,7 @@ var licenseExpression = regexp.MustCompile(`(?m)^License-Expression: (.+)$`)
 
 // wheelLicenses has the licenses of the wheels whose metadata has no expression.
 var wheelLicenses = map[string]string{"psycopg2": "LGPL-3.0-or-later", "pyyaml": "MIT", "bcrypt": "Apache-2.0", "nh3": "MIT", "lxml": "BSD-3-Clause",
-	"pandas": "BSD-3-Clause"}
+	"pandas": "BSD-3-Clause", "pynacl": "Apache-2.0"}
 
 // wheelhouseParts lists the wheels beside the programs. Each one names what is linked into it.
 func wheelhouseParts(root string) (parts []component, err error) {

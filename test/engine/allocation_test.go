@@ -125,7 +125,7 @@ func shippedCode(t *testing.T) map[string][]byte {
 	for _, wheel := range glob(t, "../../packaging/wheelhouse/*.whl") {
 		for name, so := range librariesIn(t, wheel) {
 			m, _, err := link.Library(so, symbols["python"])
-			add(name, m, err)
+			add(filepath.Base(wheel)+"/"+name, m, err)
 		}
 	}
 	decoder, _ := zstd.NewReader(nil) // it has no options

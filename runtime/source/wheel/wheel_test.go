@@ -121,7 +121,7 @@ func TestWheelhouse_isReproducible(t *testing.T) {
 		t.Fatal("the wheelhouse is empty")
 	}
 	for _, f := range files {
-		t.Run(f.Name, func(t *testing.T) {
+		t.Run(f.Name+"-"+f.Version, func(t *testing.T) {
 			var log strings.Builder
 			built, err := s.Build(t.Context(), f.Name+"=="+f.Version, &log)
 			if err != nil {
