@@ -3,10 +3,12 @@ package airflow
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -113,9 +115,23 @@ func connectionsOf(values map[string]any) []Connection {
 	list := make([]Connection, 0, len(values))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		settings, err := settingsOf(values[name])
+		if errors.Is(err, errOwnLogin) {
+			err = sshAdvice(name, &settings)
+		}
 		list = append(list, Connection{name, settings, err})
 	}
 	return list
+}
+
+// errOwnLogin marks a connection whose credentials a task must read. Only the user can allow that.
+var errOwnLogin = errors.New("tasks log in to SSH servers themselves, so they need the credentials")
+
+// sshAdvice returns errOwnLogin with the steps that set up a connection.
+func sshAdvice(name string, s *wire.ConnectionSettings) error {
+	address := net.JoinHostPort(s.Host, fmt.Sprint(cmp.Or(s.Port, 22)))
+	return fmt.Errorf("%w. Run `windrow connection set %[2]s tcp://%[3]s`, store this connection's JSON or URL with "+
+		"`windrow secret set %[2]s --file FILE --trim --module MODULE`, and set %[4]s = \"${secrets.%[2]s}\" in [tool.windrow.env]",
+		errOwnLogin, name, address, variablePrefix+strings.ToUpper(name))
 }
 
 // settingsOf converts a connection, which is a URL, an object, or a text with an object.
@@ -141,6 +157,9 @@ func settingsOf(value any) (s wire.ConnectionSettings, err error) {
 	}
 	if err := s.ReadURI(); err != nil {
 		return s, err
+	}
+	if s.Type == "ssh" || s.Type == "sftp" {
+		return s, errOwnLogin
 	}
 	t, ok := wire.FindConnectionType(s.Type)
 	if !ok {

@@ -71,6 +71,20 @@ func TestRead_explainsProblems(t *testing.T) {
 	}
 }
 
+func TestRead_explainsHowToSetUpSSH(t *testing.T) {
+	for text, address := range map[string]string{
+		"tools=ssh://ann:hidden@example.com": "example.com:22",
+		`{"tools": {"conn_type": "sftp", "host": "example.com", "port": 2222, "password": "hidden"}}`: "example.com:2222",
+	} {
+		list, err := Read([]byte(text))
+		for _, want := range []string{"connection set tools tcp://" + address + "`", "secret set tools", `AIRFLOW_CONN_TOOLS = "${secrets.tools}"`} {
+			if got := shown(t, list); err != nil || !strings.Contains(got, want) || strings.Contains(got, "hidden") {
+				t.Errorf("got %s%v, want %s", got, err, want)
+			}
+		}
+	}
+}
+
 func TestReadFolder(t *testing.T) {
 	folder := t.TempDir()
 	for name, text := range map[string]string{"AIRFLOW_CONN_WAREHOUSE": "postgres://etl:p%40ss@db.example.com:5432/shop?sslmode=require\n", ".hidden": "x"} {

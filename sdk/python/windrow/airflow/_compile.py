@@ -33,7 +33,7 @@ from ._settings import conf, is_set
 notes: list[str] = []
 """What an upload tells about the rules that it has chosen."""
 
-_UNTRIED = re.compile(r"airflow\.providers\.(apache\.spark|cncf\.kubernetes|docker|google|sftp|ssh)\b")
+_UNTRIED = re.compile(r"airflow\.providers\.(apache\.spark|cncf\.kubernetes|docker|google)\b")
 _CAPABILITIES = ["connection:*", "variables", "workflows"]
 
 
