@@ -168,6 +168,26 @@ class Jinja(Comparison):
 
 @needs("sqlalchemy")
 class SQLAlchemy(Comparison):
+    def test_a_hook_for_aggregates_counts_only_if_there_are_some(self):
+        aggregates = """
+            from sqlalchemy import event, orm
+            aggregated_attrs = {}
+            event.listen(orm.Mapper, "after_configured", lambda: None)
+            """
+        job = """
+            from sqlalchemy import Column, Integer, orm
+            from sqlalchemy_utils import aggregates
+
+            class Order(orm.declarative_base()):
+                __tablename__ = "orders"
+                id = Column(Integer, primary_key=True)
+
+            def task(): return Order.__mapper__.configured
+            """
+        files = {"sqlalchemy_utils/__init__.py": "", "sqlalchemy_utils/aggregates.py": aggregates}
+        self.assertEqual(self.result("preloaded", job, files), "True")
+        self.check(job + "aggregates.aggregated_attrs[Order] = []", files)
+
     def test_a_task_can_add_a_concrete_class(self):
         self.check("""
             from sqlalchemy import Column, Integer, orm, select

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import encodings.utf_8
 import gc
+import importlib
 import io
 import logging
 import sys
@@ -23,6 +24,9 @@ def preload() -> None:
         ("psycopg", _psycopg, _ROUNDS),
         ("requests", _requests, _ROUNDS),
         ("markdown", _markdown, 1),
+        ("arrow", _arrow, 1),
+        ("django_redis", _django_redis, 1),
+        ("sqlalchemy", _database_url, 1),
     ):
         if name in sys.modules and not _project.owns(getattr(sys.modules[name], "__file__", None)):
             with contextlib.suppress(Exception):  # another version can differ
@@ -47,7 +51,28 @@ def _needs_all_models(mapper: Any) -> bool:
     tables of those that a task imports.
     """
     has_method = hasattr(mapper.class_, "__declare_first__") or hasattr(mapper.class_, "__declare_last__")
-    return has_method or bool(mapper.dispatch.before_configured or mapper.dispatch.after_configured)
+    hooks = len(mapper.dispatch.before_configured) + len(mapper.dispatch.after_configured)
+    return has_method or hooks > _idle_hooks()
+
+
+def _idle_hooks() -> int:
+    """Counts the hooks that do nothing. SQLAlchemy-Utils registers one at its import, even if no model has an aggregate."""
+    aggregates: Any = sys.modules.get("sqlalchemy_utils.aggregates")
+    return 0 if getattr(aggregates, "aggregated_attrs", True) else 1
+
+
+def _database_url(sqlalchemy: Any) -> None:
+    sqlalchemy.engine.url.make_url("postgresql://a@b/c")
+
+
+def _arrow(arrow: Any) -> None:
+    for text in ("2020-01-02", "2020-01-02T03:04:05+00:00", "2020-01-02T03:04:05.678+00:00"):
+        arrow.get(text)
+
+
+def _django_redis(_: Any) -> None:
+    for name in ("serializers.pickle", "compressors.identity"):
+        importlib.import_module(f"django_redis.{name}")
 
 
 def _markdown(markdown: Any) -> None:
