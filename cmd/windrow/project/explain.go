@@ -70,11 +70,16 @@ func (a *Archive) Explain(text string) string {
 	return cmp.Or(a.explainUnavailable(strings.TrimSuffix(module, ".py")), a.explainVersion(text))
 }
 
-// explainVersion names the project's version of Python if it is another one, and an exception has ended the import.
+// explainVersion names the version of Python if an exception has ended the import, and the project can be written for another one.
 func (a *Archive) explainVersion(text string) string {
 	file, _ := readSmall(filepath.Join(a.root, ".python-version")) // most projects have none
 	own := strings.TrimSpace(string(file))
-	if own == "" || strings.Contains(own, "3.14") || !strings.Contains(text, "Traceback") {
+	switch {
+	case strings.Contains(own, "3.14") || !strings.Contains(text, "Traceback"):
+		return ""
+	case own == "" && isApplication(a.Entry):
+		return "tasks run on Python 3.14: if your workers use another version, check that the project can be imported with 3.14"
+	case own == "":
 		return ""
 	}
 	return fmt.Sprintf("tasks run on Python 3.14, but .python-version has %.20s: check that the project can be imported with 3.14", own)

@@ -33,6 +33,16 @@ func TestRequirements_areRead(t *testing.T) {
 	}
 }
 
+func TestArchive_namesPythonVersionForApplications(t *testing.T) {
+	for entry, want := range map[string]bool{"shop.celery:app": true, "job": false} {
+		a := &Archive{root: t.TempDir()}
+		a.Language, a.Entry = Python, entry
+		if got := a.Explain("Traceback"); strings.Contains(got, "Python 3.14") != want {
+			t.Errorf("%s: got %q", entry, got)
+		}
+	}
+}
+
 func TestArchive_explainsMissingModules(t *testing.T) {
 	dir := write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": "", ".env": "", ".python-version": "3.13\n"})
 	a := &Archive{root: dir, files: map[string]string{"job.py": filepath.Join(dir, "job.py"), "site-packages/x.py": "/cache/x.py"}}

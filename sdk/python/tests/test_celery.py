@@ -648,6 +648,11 @@ class Attempts(unittest.TestCase):
         result = _failure.restore(failure, ["json"])[0]
         self.assertEqual(result, {"exc_type": "KeyError", "exc_module": "builtins", "exc_message": ["tea", 3]})
 
+    def test_trace_names_the_python_version_if_the_standard_library_differs(self):
+        for owner, is_named in ((json, True), (json.JSONDecoder(), True), (None, False), (app, False)):
+            failure, _ = _failure.describe(AttributeError("no reader", obj=owner), {}, "Traceback\n")
+            self.assertEqual("Python 3.14" in failure["trace"], is_named, owner)
+
     def test_step_of_a_graph_cannot_use_its_canvas_unnoticed(self):
         self.assertEqual(self.run_attempt("peeks", "chain"), {_host.OUTPUT: None})
         with self.assertLogs("celery.app.trace", "ERROR"):

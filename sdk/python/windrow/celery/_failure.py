@@ -6,6 +6,8 @@ An error has a type, a message and a trace. If these do not restore the exceptio
 from __future__ import annotations
 
 import json
+import sys
+import types
 from typing import Any
 
 from .._checks import _settings
@@ -16,6 +18,7 @@ STORED = "stored"
 
 _EXCEPTION = "\nexception for Celery: "
 _MAX_TYPE, _MAX_MESSAGE, _MAX_EXCEPTION, _MAX_TRACE, _MAX_ERROR = 64, 800, 1000, 2000, 3900  # bytes
+_OTHER_VERSION = "Tasks run on Python 3.14. If your workers use another version, run your tests with 3.14.\n"
 
 _OURS = {
     "timeout": ("billiard.exceptions", "TimeLimitExceeded"),
@@ -65,12 +68,24 @@ def describe(error: Any, packed: Any, traceback: str | None) -> tuple[dict[str, 
         )  # restore must not find it
     else:
         end = _EXCEPTION + (text if fits else json.dumps(STORED))
+    if traceback and _is_missing_in_python(error):
+        traceback += _OTHER_VERSION
     trace = (traceback or "").rstrip("\n" if end else "")[-_MAX_TRACE:]
     while (
         len(json.dumps({**failure, "trace": trace + end}, ensure_ascii=False).encode("utf-8", "replace")) > _MAX_ERROR
     ):
         trace, failure["message"] = trace[len(trace) // 4 + 1 :], failure["message"][: None if trace else 200]
     return {**failure, "trace": trace + end}, fits
+
+
+def _is_missing_in_python(error: Any) -> bool:
+    """Reports whether an error is about a name that a module or class of the standard library lacks."""
+    module = ""
+    if isinstance(error, ImportError):
+        module = error.name or ""
+    elif isinstance(error, AttributeError):
+        module = error.obj.__name__ if type(error.obj) is types.ModuleType else type(error.obj).__module__
+    return module != "builtins" and module.partition(".")[0] in sys.stdlib_module_names
 
 
 def _guess(error: dict[str, Any]) -> dict[str, Any]:
