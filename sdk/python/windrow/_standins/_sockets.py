@@ -96,7 +96,7 @@ def gethostbyaddr(host: Any) -> tuple[str, list[str], list[str]]:
     if host in (_LOOPBACK, "localhost", socket.gethostname()):
         return "localhost" if host == _LOOPBACK else host, [], [_LOOPBACK]
     address = host if _is_address(host) else _addresses(host)[0]
-    answer = _resolve(address, 0)
+    answer = _resolve(address, 0) if ipaddress.ip_address(address).is_global else {}
     if not answer:
         _refuse(host, f"a task can look up the names of public addresses only, not that of {host}", socket.herror)
     if not answer["found"]:
