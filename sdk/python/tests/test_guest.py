@@ -44,7 +44,7 @@ def guest(source: str, program: str, entry: str = "job", **others: str) -> dict:
         pathlib.Path(folder, "windrow.json").write_text(json.dumps({"language": "python", "entry": entry}))
         for name, text in {entry: source, **others}.items():
             path = pathlib.Path(folder, name if "." in name else name + ".py")
-            path.parent.mkdir(exist_ok=True)
+            path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(textwrap.dedent(text))
         program = textwrap.dedent(STAND_IN) + textwrap.dedent(program) + "\nsys.__stdout__.write(json.dumps(out))"
         done = subprocess.run(
@@ -67,6 +67,10 @@ class Guest(unittest.TestCase):
         rates = "import pathlib\nTAX = (pathlib.Path(__file__).parents[1] / 'rates/tax.txt').read_text()"
         job = "import prices, windrow\n@windrow.task\ndef tax(): return prices.TAX"
         self.assertEqual(guest(job, "out = run(task='tax')", **{"src/prices.py": rates, "rates/tax.txt": "21"}), "21")
+
+    def test_failed_import_names_the_hidden_connect(self):
+        job = "import socket\ntry: socket.create_connection(('127.0.0.1', 1))\nexcept OSError:\n raise RuntimeError('no context') from None"
+        self.assertIn("job.py:2 connects during the import", guest(job, "out = json.loads(calls[-1][1])['message']"))
 
     def test_describe_and_run(self):
         out = guest(

@@ -137,6 +137,39 @@ class Unavailable(unittest.TestCase):
         for text in (warning, failure):
             self.assertRegex(text, "git cannot work .* at git.py:1: FileNotFoundError")
 
+    def test_failed_imports_in_functions_packages_and_namespaces_get_stand_ins(self):
+        job = """
+            import importlib, sys, windrow
+            from windrow._checks import _reachable
+            from windrow._standins import _unavailable
+            sys.path.append(__file__[:-6] + "site-packages")
+
+            def scan():
+                try:
+                    import magic
+                    magic.from_buffer(b"")
+                except ImportError:
+                    return "skipped"
+
+            with _unavailable.replacing_failed_imports():
+                plugin = importlib.import_module("plugin")  # as for INSTALLED_APPS
+                from cloud import broken, working
+                _reachable.Graph([scan], load=True)
+            windrow.task(scan)
+            windrow.task(name="ping")(lambda: [plugin.fast, working.VALUE])
+        """
+        files = dict.fromkeys(("magic", "git", "fast", "cloud/broken"), "raise ImportError('no library')")
+        files |= {"cloud/working": "VALUE = 1", "plugin": "import git\ntry: import fast\nexcept ImportError: fast = None"}
+        packages = {f"site-packages/{name}.py": text for name, text in files.items()}
+        pong, failure = guest(job, "out = [run(task='ping'), run(task='scan')]", **packages)
+        self.assertEqual(pong, [None, 1])
+        self.assertIn("magic.from_buffer was used", failure["message"])
+
+    def test_search_for_missing_packages_does_not_blame_it(self):
+        job = "from windrow._checks import _missing\n_missing.install()\nimport lacking, grpc.inner"
+        found = run("out = list(sys.modules['job']._missing.packages)", job=job, **{"grpc/__init__.py": ""})
+        self.assertEqual(found, ["lacking"])
+
     def test_upload_names_the_tasks(self):
         warnings = run("_guest.describe(); out = json.loads(calls[-1][1])['warnings']")
         self.assertEqual(warnings, ["grpcio 1.2 cannot work in the sandbox: it needs threads. These tasks fail if they use it: late, plain"])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import builtins
 import os
 import traceback
+from collections.abc import Iterator
 from types import TracebackType
 
 _SDK = os.path.dirname(__file__)
@@ -109,6 +110,15 @@ def place(trace: TracebackType | None) -> str:
         if package(frame.f_code.co_filename) is None:
             found = position(frame.f_code.co_filename, line)
     return found
+
+
+def causes(error: BaseException | None) -> Iterator[BaseException]:
+    """Yields an error and those that have led to it, even if ``from None`` hides them."""
+    seen = set()
+    while error is not None and id(error) not in seen:
+        seen.add(id(error))
+        yield error
+        error = error.__cause__ or error.__context__
 
 
 def origin(error: BaseException) -> str:

@@ -9,12 +9,12 @@ import os
 import re
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 from .. import _traceback
 from .._errors import DefinitionError
 from .._standins import _unavailable
-from . import _environment, _missing, _settings
+from . import _connects, _environment, _missing, _settings
 
 _OLDEST = {"Celery": (5, 3), "Django": (4, 2)}
 
@@ -81,7 +81,7 @@ class Search:
 
     def _replace(self, error: BaseException) -> bool:
         """Adds placeholders for the cause of an error, and reports whether there are new ones."""
-        for cause in _causes(error):
+        for cause in _traceback.causes(error):
             place = _traceback.place(cause.__traceback__) or _traceback.place(error.__traceback__)
             if names := [
                 name for name in _settings.missing(cause) or _environment.blamed(cause) if name not in self.variables
@@ -129,24 +129,13 @@ def _unavailable_apps() -> DefinitionError | None:
     return DefinitionError("\n".join(faults)) if faults else None
 
 
-def _causes(error: BaseException | None) -> Iterator[BaseException]:
-    seen = set()
-    while error is not None and id(error) not in seen:
-        seen.add(id(error))
-        yield error
-        error = error.__cause__ or error.__context__
-
-
 def describe(error: BaseException) -> str:
     """Returns an exception that has ended an import, with its place."""
     error = _settings.explain(error) or error
     if isinstance(error, DefinitionError):
         return str(error)
-    text = ": ".join(
-        filter(
-            None, [_traceback.place(error.__traceback__), type(error).__name__, str(error), _environment.advice(error)]
-        )
-    )
+    advice = _connects.advice(error) or _environment.advice(error)
+    text = ": ".join(filter(None, [_traceback.place(error.__traceback__), type(error).__name__, str(error), advice]))
     text = text if len(text) < 1000 else text[:1000] + " …"
     cause = _traceback.origin(error)
     return text if cause in text or not error.__traceback__ else f"{text}\nThe cause is at {cause}"

@@ -8,10 +8,12 @@ import importlib.abc
 import importlib.machinery
 import socket
 import sys
+import traceback
 import types
 from collections.abc import Iterator
 from typing import Any
 
+from .. import _traceback
 from .._standins import _refusal, _unavailable
 from .._traceback import package, position
 
@@ -49,6 +51,17 @@ def warnings() -> list[str]:
         for place, module in _places.items()
         if module in sys.modules
     ]
+
+
+def advice(error: BaseException) -> str:
+    """Returns what to do about an import that has failed because it could not connect, or ""."""
+    place = ""
+    for cause in _traceback.causes(error) if not _refusal.in_attempt else ():
+        place = _traceback.place(cause.__traceback__) or place
+        frames = (frame for frame, _ in traceback.walk_tb(cause.__traceback__))
+        if place and any(frame.f_globals is globals() and frame.f_code.co_name == "noted" for frame in frames):
+            return f"{place} connects during the import, but only tasks can connect: move that call into a task"
+    return ""
 
 
 def _noting(connect: Any) -> Any:

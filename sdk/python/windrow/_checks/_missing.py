@@ -63,7 +63,7 @@ class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         top = name.partition(".")[0]
         if top not in packages:
             place = _importer()
-            if not place:
+            if not place or _unavailable.is_listed(top):
                 return None
             packages[top] = place
         return importlib.machinery.ModuleSpec(name, self, is_package=True)

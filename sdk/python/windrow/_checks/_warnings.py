@@ -72,7 +72,7 @@ def _unavailable_packages(graph: _reachable.Graph) -> Iterator[tuple[_unavailabl
     if not _unavailable.packages:
         return
     used = [(function, set(_reachable.used_modules(function))) for function in graph.functions()]
-    for package in {package.package: package for package in _unavailable.packages.values()}.values():
+    for package in {id(package): package for package in _unavailable.packages.values()}.values():
         own = [module + "." for module in package.modules]
         leading = tuple([*own, *(importer + "." for importer in package.importers)])
         if users := [function for function, modules in used if any(module.startswith(leading) for module in modules)]:

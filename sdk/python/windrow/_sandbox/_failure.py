@@ -12,7 +12,7 @@ import traceback
 from typing import Any
 
 from .. import _duration, _traceback
-from .._checks import _environment, _settings
+from .._checks import _connects, _environment, _settings
 from .._errors import Cancelled, Fatal, InvalidArguments, InvalidResult, Retry, Skip, SoftTimeout, type_of
 from .._tasks import _host, _inspect, _wait
 from .._tasks._task import Task
@@ -81,7 +81,7 @@ def report(error: BaseException, task: Task[Any, Any] | None = None) -> int:
         return 0  # so that its changes of the state count. The cluster knows why it was cancelled
     failure = describe(error, task)
     if advice := _user_module.advice(error) or (
-        _advice(error) if task else _environment.advice(error)
+        _advice(error) if task else _connects.advice(error) or _environment.advice(error)
     ):  # during an upload, the command line knows more
         failure["message"] += f": {advice}"
         if sys.version_info >= (3, 11):

@@ -164,6 +164,11 @@ def find(module: str) -> Package | None:
     return packages.get(module)
 
 
+def is_listed(top: str) -> bool:
+    """Reports whether a top-level module has a stand-in, or gets one if its import fails."""
+    return top in _top_names
+
+
 @functools.cache
 def _guarded_lines(file: str) -> list[tuple[range, set[str]]]:
     """Returns the lines of each try in a file, with the names of the exceptions that it catches. "" stands for all."""
@@ -194,7 +199,7 @@ def _is_handling(frame: types.FrameType) -> bool:
     return bool(getattr(frame.f_code, "co_exceptiontable", True))
 
 
-def _has_fallback(package: Package) -> bool:
+def _has_fallback(is_optional: bool) -> bool:
     """Reports whether the running import, or one that has led to it, is prepared for a missing package. A function that catches
     all exceptions is not: it also hides other errors. The project's own fallbacks count only for optional packages: its workers
     have the package, so they never use them.
@@ -205,7 +210,7 @@ def _has_fallback(package: Package) -> bool:
             continue
         in_function = code.co_name != "<module>"
         wanted = _FOR_IMPORTS if in_function else {*_FOR_IMPORTS, "Exception", "BaseException", ""}
-        counts = package.optional or package_of(code.co_filename) is not None
+        counts = is_optional or package_of(code.co_filename) is not None
         if (
             counts
             and _is_handling(frame)
@@ -250,7 +255,7 @@ def _is_replaced(name: str) -> bool:
 def _check_import(name: str) -> Package | None:
     """Returns the package if a stand-in must replace a module, or raises the error that an importer with a fallback expects."""
     package = find(name) if _is_replaced(name) else None
-    if package and _has_fallback(package):
+    if package and _has_fallback(package.optional):
         raise ModuleNotFoundError(str(package), name=name)
     if package:
         package.importers.update(
@@ -271,7 +276,7 @@ def _checked_import(name: str, globals: Any = None, locals: Any = None, fromlist
         return _import(name, globals, locals, fromlist)
     except Exception:  # in PyNaCl, only the modules below the first one need compiled code
         is_inside = str((globals or {}).get("__name__")).partition(".")[0] == top
-        if top not in _with_fallback or is_inside or _has_fallback(_with_fallback[top]):
+        if top not in _with_fallback or is_inside or _has_fallback(_with_fallback[top].optional):
             raise
     _replace(_with_fallback[top])
     return _checked_import(name, globals, locals, fromlist)
@@ -318,7 +323,7 @@ def _hook_imports() -> None:
 
 @contextlib.contextmanager
 def replacing_failed_imports() -> Iterator[None]:
-    """Gives a stand-in to each installed package that the project's code cannot import within the block."""
+    """Gives a stand-in to each installed package, or module of one, whose import fails within the block."""
     builtins.__import__ = _replacing_import
     try:
         yield
@@ -332,36 +337,52 @@ def _replacing_import(name: str, globals: Any = None, locals: Any = None, fromli
     try:
         return _checked_import(name, globals, locals, fromlist, level)
     except Exception as error:
-        top = name.partition(".")[0]
-        is_own = not level and package_of(sys._getframe(1).f_code.co_filename) is None
-        package = _failed_package(top, error) if is_own and _is_fault_of(top, error) else None
-        if not package:
+        module = "" if level else _failed_module(error)
+        if not module or not _needs_stand_in(module, globals or {}):
             raise
+        package = _failed_package(module, error)
     _add(package)
     _replace(package)
     _refusal.warnings[earlier_warnings:] = [f"{package}. Tasks fail if they use it"]
-    return _checked_import(name, globals, locals, fromlist)
+    return _replacing_import(name, globals, locals, fromlist)  # the statement can name more modules
 
 
 _FRAMEWORKS = ("celery", "django", "kombu")
 
 
-def _is_fault_of(top: str, error: Exception) -> bool:
-    """Reports whether a whole package has failed for a reason that the project cannot fix with a requirement or a setting."""
-    if top in sys.modules or top in _FRAMEWORKS or isinstance(error, (ModuleNotFoundError, KeyError, MemoryError)):
-        return False
-    involved = {package_of(frame.f_code.co_filename) for frame, _ in traceback.walk_tb(error.__traceback__)}
-    return None not in involved and type(error).__module__.partition(".")[0] not in _FRAMEWORKS
+def _needs_stand_in(module: str, importer: dict[str, Any]) -> bool:
+    """Reports whether a module, given by its globals, gets a stand-in instead of the error of an import."""
+    owner = package_of(importer.get("__file__") or __file__)
+    if owner is None:
+        return True
+    is_other_package = owner not in ("", module.partition(".")[0])
+    return is_other_package and next(_frames()).f_code.co_name == "<module>" and not _has_fallback(is_optional=False)
 
 
-def _failed_package(top: str, error: Exception) -> Package | None:
-    """Describes the installed package of a module, or returns None if the module belongs to none."""
-    spec = importlib.util.find_spec(top)
-    if not spec or "site-packages" not in str(spec.origin):
-        return None
-    name, version = top, ""
-    for found in importlib.metadata.packages_distributions().get(top, ()):
-        name, version = found, importlib.metadata.version(found)
+def _failed_module(error: Exception) -> str:
+    """Returns the installed module whose import has raised an error. It returns "" if the project can fix the error with a
+    requirement or a setting.
+    """
+    is_from_framework = type(error).__module__.partition(".")[0] in _FRAMEWORKS
+    if is_from_framework or isinstance(error, (ModuleNotFoundError, KeyError, MemoryError)):
+        return ""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    failed = next((frame for frame in frames if frame.f_code.co_name == "<module>"), None)
+    if not failed or any(package_of(frame.f_code.co_filename) is None for frame in frames):
+        return ""
+    module: str = failed.f_globals["__name__"]
+    top = module.partition(".")[0]
+    if top in _FRAMEWORKS or find(module) or "site-packages" not in failed.f_code.co_filename:
+        return ""
+    return module
+
+
+def _failed_package(module: str, error: Exception) -> Package:
+    """Describes the installed package of a module. A namespace that several packages share, such as google, stands for itself."""
+    top = module.partition(".")[0]
+    installed = importlib.metadata.distributions()  # packages_distributions would parse the metadata of all
+    found = [each for each in installed if top in (each.read_text("top_level.txt") or "").split()]
+    name, version = (found[0].name, found[0].version) if len(found) == 1 else (top, "")
     name = re.sub(r"[-_.]+", "-", name).lower()
-    reason = f"its import fails on Python 3.14 for WebAssembly, at {_traceback.origin(error)}"
-    return Package(name, version, [top], reason, optional=name in _refusal.optional["package"], tried=True)
+    reason = f"importing {module} fails on Python 3.14 for WebAssembly, at {_traceback.origin(error)}"
+    return Package(name, version, [module], reason, optional=name in _refusal.optional["package"], tried=True)
