@@ -123,7 +123,8 @@ func (s *systems) addStorage() {
 // TestPythonDrivers runs the tests of testdata/drivers.py, as far as their packages are installed.
 func TestPythonDrivers(t *testing.T) {
 	h := newLanguageHost(t)
-	m := sourceModule(t, source.Manifest{Language: "python", Entry: "drivers"}, driverFiles(t, "drivers.py"))
+	manifest := source.Manifest{Language: "python", Entry: "drivers", OptionalPackages: []string{"socket", "ssl"}}
+	m := sourceModule(t, manifest, driverFiles(t, "drivers.py"))
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}

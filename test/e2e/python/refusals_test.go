@@ -22,6 +22,10 @@ var carelessCases = []struct{ task, code, want string }{
 	{"bare", `multiprocessing.Lock()`, "command_not_found"},
 	{"bare", `socket.socket(type=socket.SOCK_DGRAM)`, "unavailable_package"},
 	{"bare", `socket.create_server(("", 8000))`, "unavailable_package"},
+	{"bare", `socket.getaddrinfo("statsd", 8125, type=socket.SOCK_DGRAM)`, "unavailable_package"},
+	{"bare", `__import__("ctypes").CDLL("libmagic.so.1")`, "unavailable_package"},
+	{"bare", `eval(compile("shutil.which('ffmpeg')", "/app/site-packages/video.py", "eval"))`, "command_not_found"},
+	{"public", `socket.create_connection(("2606:2800::1", 80))`, "unavailable_package"},
 
 	// Things that are meant to be absent, and the probes of libraries
 	{"bare", `socket.create_connection(("a.metrics.example", 80))`, "caught PermissionError"},
@@ -40,6 +44,8 @@ var carelessCases = []struct{ task, code, want string }{
 	{"public", `socket.gethostbyaddr("93.184.216.99")`, "caught herror"},
 	{"public", `socket.gethostbyaddr("10.0.0.7")`, "no_connection"},
 	{"public", `secure(socket.gethostbyname(CUSTOMER)).close()`, "None"},
+	{"public", `secure().getpeername()`, "no_connection"},
+	{"public", `secure(socket.gethostbyname(CUSTOMER)).getpeername()`, "('93.184.216.1', 443)"},
 	{"listed", `secure(socket.gethostbyname(CUSTOMER)).close()`, "None"},
 	{"listed", `socket.gethostbyname("impostor.example")`, "no_connection"},
 	{"connected", `socket.gethostbyname("wiki.example")`, "no_connection: <string>:1: the address of wiki.example is not available"},
@@ -47,6 +53,11 @@ var carelessCases = []struct{ task, code, want string }{
 	{"bare", `socket.gethostbyaddr("127.0.0.1")[0], socket.getfqdn()`, "('localhost', 'windrow')"},
 
 	// Certificates
+	{"public", `greet(CUSTOMER, ssl.create_default_context())`, "b'HTTP/1.0 200'"},
+	{"public", `greet("impostor.example", ssl.create_default_context())`, "caught SSLCertVerificationError"},
+	{"public", `greet("impostor.example", ssl._create_default_https_context())`, "caught SSLCertVerificationError"},
+	{"public", `greet("impostor.example", ssl._create_unverified_context())`, "b'HTTP/1.0 200'"},
+	{"public", `starttls()`, "unavailable_package"},
 	{"public", `secure().getpeercert(binary_form=True)`, "unavailable_package"},
 	{"public", `secure().getpeercert().get("notAfter")`, "unavailable_package"},
 	{"public", `secure().version()`, "unavailable_package"},
@@ -64,6 +75,7 @@ func checkRefusals(t *testing.T, n *inprocess.Node) {
 		t.Fatal(err)
 	}
 	expect(t, strings.Join(m.Warnings, "\n"), `add "git" to optional-programs`)
+	expect(t, strings.Join(m.Warnings, "\n"), "the host name in the sandbox")
 	if _, err := c.Namespaces.Update(t.Context(), "default", wire.NamespaceSettings{Network: []string{"public"}}); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,9 @@ import json
 import os
 
 import _windrow
+import _windrow_system
 
+_PROBED = ("libc", "libdl", "libpthread", "librt")  # packages try these to learn about the system
 _LIST = "/app/.windrow/libraries"
 """The node writes the path of each library to a line of this file."""
 
@@ -86,7 +88,15 @@ def _open(path):
 
 def dlopen(path, _):
     """Loads a library, and returns 1."""
-    _open(path)
+    try:
+        _open(path)
+    except (ImportError, OSError):
+        name = os.path.basename(path)
+        if name.startswith("lib") and name.partition(".")[0] not in _PROBED:
+            _windrow_system.on_refusal(
+                "package", "ctypes", f"the sandbox has no system library {name}: use a Python package instead"
+            )
+        raise
     return 1
 
 

@@ -1,12 +1,13 @@
 """ssl for the sandbox. The host encrypts connections and verifies certificates, so keys never enter the sandbox.
 
 Data passes unchanged. If the host does not protect a stream yet, this module asks it to (docs/reference/abi.md). Names are those of
-CPython's ssl, which HTTP and database packages import. Options for ciphers, protocols and certificates have no effect.
+CPython's ssl, which HTTP and database packages import. Options for ciphers and protocols have no effect.
 """
 
 import base64
 import collections.abc
 import enum
+import errno
 import os
 import sys
 from socket import AF_INET, SO_TYPE, SOCK_STREAM, SOL_SOCKET, create_connection, socket
@@ -125,17 +126,21 @@ def _refuse_details(*args, **kwargs):
     _refuse("a task cannot read certificates or other details of TLS, because its node does the handshake")
 
 
+_PUBLIC_BUNDLES = ("/certifi/cacert.pem", "/botocore/cacert.pem")
+
+
 class SSLContext:
     sslsocket_class = None
     keylog_filename = None
     post_handshake_auth = False
     hostname_checks_common_name = False
     sni_callback = None
+    _has_own_authority = False
 
     def __init__(self, protocol=PROTOCOL_TLS):
         self.protocol = protocol
         self.check_hostname = protocol == PROTOCOL_TLS_CLIENT
-        self.verify_mode = CERT_REQUIRED
+        self.verify_mode = CERT_REQUIRED if self.check_hostname else CERT_NONE
         self.verify_flags = VERIFY_DEFAULT
         self.options = OP_ALL
         self.minimum_version = TLSVersion.TLSv1_2
@@ -144,8 +149,12 @@ class SSLContext:
     def _ignore(self, *args, **kwargs):
         pass
 
-    load_verify_locations = load_default_certs = set_default_verify_paths = _ignore
+    load_default_certs = set_default_verify_paths = _ignore
     set_ciphers = set_alpn_protocols = set_npn_protocols = set_ecdh_curve = load_dh_params = _ignore
+
+    def load_verify_locations(self, cafile=None, capath=None, cadata=None):
+        is_public = not cafile or os.fsdecode(cafile).endswith(_PUBLIC_BUNDLES)
+        self._has_own_authority |= bool(capath or cadata or not is_public)
 
     def load_cert_chain(self, certfile, keyfile=None, password=None):
         _refuse("a task cannot load client certificates: set client_cert and client_key in its connection")
@@ -170,6 +179,8 @@ class SSLContext:
     ):
         if server_side:
             raise SSLError("a task cannot be a server")
+        if sys._getframe(1).f_code.co_name in _STARTTLS and not _windrow.is_secure(sock.fileno()):
+            _refuse_unencrypted(server_hostname)
         return SSLSocket._wrap(sock, self, server_hostname)
 
     def wrap_bio(self, incoming, outgoing, server_side=False, server_hostname=None, session=None):
@@ -183,7 +194,8 @@ _REQUEST, _ANSWER = b"\x16windrow-tls ", b"\x17windrow-tls "
 
 def _request(context, name):
     """Returns the bytes that let the host start TLS."""
-    mode = b"require " if context.verify_mode == CERT_NONE else b"verify "
+    verifies = context.verify_mode != CERT_NONE or context.check_hostname
+    mode = b"verify " if verifies else b"require "
     return _REQUEST + mode + (name.encode("idna") if isinstance(name, str) else name or b"") + b"\n"
 
 
@@ -192,12 +204,27 @@ def _is_complete(answer):
     return answer.endswith(b"\n") or not _ANSWER.startswith(answer[: len(_ANSWER)])
 
 
-def _check(answer, name):
+_STARTTLS = ("starttls", "stls", "auth")
+"""The methods of smtplib, imaplib, poplib and ftplib that encrypt a connection after its first data."""
+
+
+def _refuse_unencrypted(name):
+    advice = 'TLS can start only before any data. Use the port for TLS, or set "tls" to "verify" in a connection'
+    message = f"the connection to {name} is not encrypted: {advice}"
+    _windrow_system.on_refusal("package", "ssl", message)
+    raise SSLError(1, message)
+
+
+def _check(answer, context, name):
     word, _, message = answer.removeprefix(_ANSWER).decode(errors="replace").strip().partition(" ")
+    if not answer:
+        raise SSLEOFError(8, f"the connection to {name} is not encrypted: it was closed during the handshake")
     if not answer.startswith(_ANSWER):
-        advice = 'TLS can start only before any data. In a connection, set "tls" to "verify" in its extra fields'
-        raise SSLError(1, f"the connection to {name} is not encrypted: {advice}")
+        _refuse_unencrypted(name)
     if word == "certificate":
+        if context._has_own_authority and "unknown authority" in message:
+            problem = f"a task cannot use its own certificate authority: set ca in a connection for {name}"
+            _windrow_system.on_refusal("package", "ssl", problem)
         error = SSLCertVerificationError(1, f"[SSL: CERTIFICATE_VERIFY_FAILED] certificate verify failed: {message}")
         error.reason, error.verify_message = "CERTIFICATE_VERIFY_FAILED", message
         raise error
@@ -256,21 +283,41 @@ class SSLSocket(_Session, socket):
     def _wrap(cls, sock, context, server_hostname):
         timeout = sock.gettimeout()
         self = cls(family=sock.family, type=sock.type, proto=sock.proto, fileno=sock.detach())
-        self.context = context
+        self.context, self.server_hostname = context, server_hostname
+        self.settimeout(timeout)
         try:
-            self.server_hostname = server_hostname or self.getpeername()[0]
+            self.getpeername()
+        except OSError as e:
+            if e.errno == errno.ENOTCONN:  # connect starts TLS
+                return self
+        self._start_tls()
+        return self
+
+    def connect(self, address):
+        super().connect(address)
+        self._start_tls()
+
+    def connect_ex(self, address):
+        code = super().connect_ex(address)
+        if code in (0, errno.EINPROGRESS):
+            self._start_tls()
+        return code
+
+    def _start_tls(self):
+        timeout, name = self.gettimeout(), self.server_hostname
+        try:
+            self.server_hostname = name or self.getpeername()[0]
             if not _windrow.is_secure(self.fileno()):
                 self.settimeout(timeout or None)
-                self.sendall(_request(context, server_hostname))
+                self.sendall(_request(self.context, name))
                 answer = bytearray()
                 while not _is_complete(answer) and (byte := self.recv(1)):  # what follows is the server's
                     answer += byte
-                _check(answer, server_hostname)
+                _check(answer, self.context, name)
             self.settimeout(timeout)
         except BaseException:
             self.close()
             raise
-        return self
 
     @property
     def _sslobj(self):
@@ -347,7 +394,7 @@ class SSLObject(_Session):
             if not self._incoming.pending:
                 raise SSLWantReadError(2, "The operation did not complete (read)")
             self._answer += self._incoming.read(1)
-        _check(self._answer, self.server_hostname)
+        _check(self._answer, self.context, self.server_hostname)
 
     def read(self, size=1024, buffer=None):
         if not self._incoming.pending and not self._incoming.eof:
@@ -373,14 +420,23 @@ class SSLSession:
 
 
 def create_default_context(purpose=Purpose.SERVER_AUTH, *, cafile=None, capath=None, cadata=None):
-    return SSLContext(PROTOCOL_TLS_CLIENT)
+    context = SSLContext(PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(cafile, capath, cadata)
+    return context
 
 
-def _create_unverified_context(*args, **kwargs):
-    return SSLContext(PROTOCOL_TLS_CLIENT)  # the host verifies the server anyway
+def _create_unverified_context(
+    protocol=None, *, cert_reqs=CERT_NONE, check_hostname=False, certfile=None, keyfile=None, **options
+):
+    context = create_default_context(**options)
+    context.check_hostname, context.verify_mode = check_hostname, cert_reqs
+    if certfile:
+        context.load_cert_chain(certfile, keyfile)
+    return context
 
 
-_create_default_https_context = _create_stdlib_context = _create_unverified_context
+_create_default_https_context = create_default_context
+_create_stdlib_context = _create_unverified_context
 
 
 class DefaultVerifyPaths(tuple):

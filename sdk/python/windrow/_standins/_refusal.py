@@ -40,7 +40,9 @@ _ERROR_TYPES = {"host": "no_connection", "program": "command_not_found", "packag
 
 _PROBES = (
     "ctypes.util",  # ldconfig and gcc
+    "cpuinfo",  # lscpu and sysctl
     "distro",  # lsb_release
+    "django.utils.version",  # git, for a development version
     "google.auth._cloud_sdk",  # gcloud
     "joblib._multiprocessing_helpers",  # a semaphore
     "matplotlib.font_manager",  # fc-list
@@ -119,6 +121,13 @@ def report(kind: str, name: str, message: str) -> None:
         warnings.append(f"{problem}. The import has continued without it. If that is intended, {fix}")
 
 
+def refuse_part(package: str, error: Exception) -> NoReturn:
+    """Stops a task that uses a part of a package that Windrow lacks. Other programs get the error."""
+    if in_attempt:
+        report("package", package, str(error))
+    raise error
+
+
 def _is_optional(kind: str, name: str) -> bool:
     return any(name.endswith(entry[1:]) if entry.startswith("*") else name == entry for entry in optional[kind])
 
@@ -134,6 +143,14 @@ def _is_probe() -> bool:
     return False
 
 
+def _needs_program(caller: types.FrameType) -> bool:
+    """Reports whether code looks for a program in order to run it. While they are imported, packages only list what exists."""
+    if _traceback.package(caller.f_code.co_filename) is None:
+        return True
+    files = (frame.f_code.co_filename for frame, _ in traceback.walk_stack(caller))
+    return in_attempt and not any(file.startswith("<frozen importlib") for file in files)
+
+
 def install() -> None:
     """Lets the runtime's standard library report its refusals."""
     system: Any = sys.modules["_windrow_system"]
@@ -144,7 +161,7 @@ def install() -> None:
     @functools.wraps(which)
     def checked_which(cmd: Any, *args: Any, **options: Any) -> Any:
         found = which(cmd, *args, **options)
-        if not found and _traceback.package(sys._getframe(1).f_code.co_filename) is None:
+        if not found and _needs_program(sys._getframe(1)):
             with contextlib.suppress(OSError):  # the answer for an optional program is None
                 system.refuse_program([cmd])
         return found

@@ -22,7 +22,11 @@ from . import _refusal
 _CONNECTORS = ("socket", "urllib3.util.connection", "redis.connection", "psycopg._conninfo_attempts")
 """These modules only connect to the addresses that they resolve, so a placeholder saves them a host call."""
 
+OWN_NAME = 'the host name in the sandbox is "windrow": if the result depends on it, read the name from a setting'
+
 _LOOPBACK = "127.0.0.1"
+_PLACEHOLDERS = ipaddress.ip_network("198.18.0.0/15")
+_ONLY_TCP = "a task cannot use UDP, raw or Unix sockets: use TCP"
 _HOST_NOT_FOUND = 1  # of h_errno
 
 _names: dict[str, str] = {}
@@ -33,11 +37,11 @@ _getaddrinfo, _create, _connect = socket.getaddrinfo, socket.socket.__init__, so
 
 def install() -> None:
     """Replaces the functions, before packages import them."""
-    for function in (getaddrinfo, gethostbyname, gethostbyname_ex, gethostbyaddr, getnameinfo):
+    for function in (getaddrinfo, gethostbyname, gethostbyname_ex, gethostbyaddr, getnameinfo, gethostname):
         setattr(socket, function.__name__, function)
-    methods = {"__init__": _checked_create, "bind": bind, "connect": connect, "connect_ex": connect_ex}
-    for name, method in methods.items():
-        setattr(socket.socket, name, method)
+    for method in (bind, connect, connect_ex, getpeername):
+        setattr(socket.socket, method.__name__, method)
+    socket.socket.__init__ = _checked_create  # type: ignore[method-assign]
 
 
 def _checked_create(self: socket.socket, family: int = -1, type: int = -1, proto: int = -1, fileno: Any = None) -> None:
@@ -45,7 +49,9 @@ def _checked_create(self: socket.socket, family: int = -1, type: int = -1, proto
         _create(self, family, type, proto, fileno)
     except OSError:
         if type in (socket.SOCK_DGRAM, socket.SOCK_RAW) or family == socket.AF_UNIX:
-            _refusal.report("package", "socket", "a task cannot use UDP, raw or Unix sockets: use TCP")
+            _refusal.report("package", "socket", _ONLY_TCP)
+        elif family == socket.AF_INET6 and _project_line():
+            _refusal.report("package", "socket", "a task cannot create IPv6 sockets: connect by name")
         raise
 
 
@@ -55,6 +61,32 @@ def bind(self: socket.socket, address: Any) -> None:
             "package", "socket", "a task cannot listen on a port, or choose the address that it connects from"
         )
     _socket.socket.bind(self, address)
+
+
+def _project_line() -> str:
+    """Returns the project's line that has called the module socket, or "" if the caller is a package."""
+    frame = sys._getframe(1)
+    while frame.f_back and frame.f_globals.get("__name__") in (__name__, "socket"):
+        frame = frame.f_back
+    file = frame.f_code.co_filename
+    return _traceback.position(file, frame.f_lineno) if _traceback.package(file) is None else ""
+
+
+def getpeername(self: socket.socket) -> Any:
+    address = _socket.socket.getpeername(self)
+    if _project_line() and ipaddress.ip_address(address[0]) in _PLACEHOLDERS:
+        name = _socket.getnameinfo(address, 0)[0]
+        _refuse(
+            name, f"only the node knows which address of {name} it has connected to: resolve the name first", OSError
+        )
+    return address
+
+
+def gethostname() -> str:
+    """Warns of settings that are derived from the name of the machine, such as the sender of mails."""
+    if not _refusal.in_attempt and (line := _project_line()):
+        _refusal.warnings.append(f"{line}: {OWN_NAME}")
+    return _socket.gethostname()
 
 
 def connect(self: socket.socket, address: Any) -> None:
@@ -76,6 +108,10 @@ def _by_name(address: Any) -> Any:
 
 
 def getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0) -> list[Any]:
+    if host and type in (socket.SOCK_DGRAM, socket.SOCK_RAW):
+        _refusal.report("package", "socket", _ONLY_TCP)
+    if host and (family == socket.AF_INET6 or _is_public_ipv6(os.fsdecode(host))):
+        _refusal.report("package", "socket", "a task cannot use IPv6 addresses: connect by name")
     placeholders = _getaddrinfo(host, port, family, type, proto, flags)  # this also checks the arguments
     if host is None or sys._getframe(1).f_globals.get("__name__") in _CONNECTORS:
         return placeholders
@@ -93,7 +129,7 @@ def gethostbyname_ex(host: Any) -> tuple[str, list[str], list[str]]:
 
 def gethostbyaddr(host: Any) -> tuple[str, list[str], list[str]]:
     host = os.fsdecode(host)
-    if host in (_LOOPBACK, "localhost", socket.gethostname()):
+    if host in (_LOOPBACK, "localhost", _socket.gethostname()):
         return "localhost" if host == _LOOPBACK else host, [], [_LOOPBACK]
     address = host if _is_address(host) else _addresses(host)[0]
     answer = _resolve(address, 0) if ipaddress.ip_address(address).is_global else {}
@@ -117,7 +153,7 @@ def getnameinfo(sockaddr: Any, flags: int) -> tuple[str, str]:
 def _addresses(host: Any, port: int = 0) -> list[str]:
     """Returns the IPv4 addresses of a host."""
     name = os.fsdecode(host).encode("idna").decode()
-    if name in ("", "localhost", socket.gethostname()) or _is_address(name):
+    if name in ("", "localhost", _socket.gethostname()) or _is_address(name):
         return [_socket.gethostbyname(name)]
     answer = _resolve(name, port)
     if answer and not answer["found"]:
@@ -154,6 +190,10 @@ def _is_address(host: str) -> bool:
     except ValueError:
         return False
     return True
+
+
+def _is_public_ipv6(host: str) -> bool:
+    return ":" in host and _is_address(host) and ipaddress.ip_address(host).is_global
 
 
 def _unknown_name() -> OSError:

@@ -14,6 +14,7 @@ import threading
 from windrow import task
 
 CUSTOMER = "hooks.customer.example"
+SENDER = f"noreply@{socket.getfqdn()}"
 
 try:
     VERSION = subprocess.check_output(["git", "describe"])
@@ -43,3 +44,17 @@ def in_thread(work):
 
 def secure(host=CUSTOMER):
     return ssl.create_default_context().wrap_socket(socket.create_connection((host, 443)), server_hostname=CUSTOMER)
+
+
+def greet(host, context):
+    """Wraps its socket before it connects."""
+    with context.wrap_socket(socket.socket(), server_hostname=host) as peer:
+        peer.connect((host, 443))
+        peer.sendall(b"GET / HTTP/1.0\r\n\r\n")
+        return peer.recv(12)
+
+
+def starttls():
+    peer = socket.create_connection((CUSTOMER, 80))
+    peer.sendall(b"STARTTLS")
+    ssl.create_default_context().wrap_socket(peer, server_hostname=CUSTOMER)
