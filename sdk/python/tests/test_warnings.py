@@ -37,6 +37,21 @@ class Warnings(unittest.TestCase):
     def tearDown(self):
         sys.modules.pop("usercode", None)
 
+    def test_values_that_differ_from_linux(self):
+        self.assertEqual(
+            lines("""\
+            import errno, socket
+
+            def job(e):
+                a = e.errno == 2
+                b = e.errno in (104, 111)
+                c = e.errno == errno.ENOENT
+                d = e.errno == 1062  # of MySQL
+                return socket.gethostname()
+            """),
+            [4, 5, 8],
+        )
+
     def test_values_in_the_process(self):
         self.assertEqual(
             lines("""\

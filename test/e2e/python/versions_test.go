@@ -67,7 +67,9 @@ func checkSite(t *testing.T, c *windrow.Client) {
 			t.Errorf("%s: got %q, want %q", task, got, want)
 		}
 	}
-	for what, want := range map[string]string{"save": "STORAGES", "exists": "STORAGES", "path": "STORAGES", "open": "STORAGES", "static": "include"} {
+	for what, want := range map[string]string{
+		"save": "STORAGES", "exists": "STORAGES", "path": "STORAGES", "open": "STORAGES", "list": "STORAGES", "spool": "S3", "static": "include",
+	} {
 		done, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "shop.tasks.swallow", Args: windrow.JSON([]string{what})})
 		if err != nil || done.Error == nil || done.Error.Type != "local_file" || !strings.Contains(done.Error.Message, want) {
 			t.Errorf("%s: got %+v, %v", what, done, err)

@@ -13,7 +13,7 @@ from typing import Any
 
 from .._standins import _refusal, _site, _unavailable
 from .._traceback import position
-from . import _connects, _environment, _missing, _reachable
+from . import _connects, _differences, _environment, _missing, _reachable
 from ._bytecode import import_statements
 
 _MAX_WARNINGS = 20
@@ -51,6 +51,11 @@ def warnings(tasks: Iterable[Any], *checks: _Check) -> list[str]:
         (function.__code__.co_filename, line, text)
         for function in graph.functions()
         for line, text in _all(function, function in bound, checks)
+    }
+    found |= {
+        (function.__code__.co_filename, line, text)
+        for function in graph.functions()
+        for line, text in _differences.find(function)
     }
     lines = _site.warnings + _environment.warnings() + _connects.warnings() + _refusal.warnings
     for package, users in _unavailable_packages(graph):

@@ -17,7 +17,7 @@ from celery.backends.base import BaseBackend
 from celery.exceptions import ChordError
 from celery.result import result_from_tuple
 
-from .._tasks import _client
+from .._tasks import _client, _host
 from . import _attempt, _failure, _message, _migration, _names, _place, _server, _store, _values
 from ._chord import Chord
 
@@ -30,6 +30,10 @@ _FIRST_PAUSE = (
 )
 
 _LONG_PAUSE = 0.3  # seconds from which a task pauses without its slot
+
+_REPORTS_WITHIN = 10  # seconds from the moment at which a task sends its callbacks until the server has its result
+
+_DELETED_WITHIN = 3600  # seconds, because the server deletes runs in the background
 
 _REPLACED = ("replacement_failed", "replacement_failed_unexplained", "replacement_cancelled")
 
@@ -66,6 +70,10 @@ class Backend(BaseBackend):  # type: ignore[misc]
         It cannot for a step that was not sent yet, or after Ignore, which another task with the same id can follow.
         """
         task = _server.task(self.app, id, wait)
+        if _is_reporting(task):
+            task = _server.find(self.app, f"{_server.path(id)}?wait={_REPORTS_WITHIN}s") or task
+        if not wait and _is_subtask(task) and _store.get(self.app, _store.key("forgotten", task["id"])):
+            return self.meta_from_decoded(self._meta(id, {"state": "pending"})), False
         meta = self._meta(id, task)
         if "id" not in task and meta["status"] == states.PENDING:
             _migration.check_unknown(self.app, "reads task", id)
@@ -297,6 +305,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         if run := task.get("run_id"):  # a task that another one has started is a run of its own
             if len(_server.request(self.app, "GET", f"/v1/runs/{run}/tasks?limit=2")["items"]) == 1:
                 path = f"/v1/runs/{run}"
+                _store.put(self.app, _store.key("forgotten", task["id"]), True, _DELETED_WITHIN)
         try:
             _server.request(self.app, "DELETE", path)
         except _client.APIError as e:
@@ -378,6 +387,19 @@ class _Pages:
             cursor = "&cursor=" + page["next_cursor"]
             if complete:
                 self.start = cursor
+
+
+def _is_subtask(task: dict[str, Any]) -> bool:
+    """Reports whether a task has ended and is a run of its own, as are those that another task has started."""
+    return bool(task.get("run_id") and task.get("finished_at")) and _place.GRAPH not in (task.get("headers") or ())
+
+
+def _is_reporting(task: dict[str, Any]) -> bool:
+    """Reports whether the running attempt follows a task whose result has not reached the server yet."""
+    if not _attempt.current or task["state"] not in ("received", "started") or not _message.is_message(task):
+        return False
+    follows = (_host.envelope.get("headers") or {}).get(_message.FOLLOWS)
+    return bool(follows) and follows in (id_of(task), task["headers"].get("group"))
 
 
 def id_of(task: dict[str, Any]) -> str:

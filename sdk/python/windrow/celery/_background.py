@@ -6,18 +6,39 @@ import _thread
 import asyncio
 import atexit
 import contextlib
+import functools
 import sys
 import threading
 import time
 import traceback
+import weakref
 from typing import Any
 
+from .._errors import Fatal
 from .._standins import _refusal
 from .._tasks import _host
 from .._traceback import package
 
 _PATIENCE = 5.0  # seconds for all daemons
 _TURN = 0.002  # seconds
+
+_own: weakref.WeakSet[threading.Thread] = weakref.WeakSet()
+"""The threads that the project's code has created. Those of packages often run forever, for example to monitor a server."""
+
+
+@functools.cache
+def watch() -> None:
+    """Starts to note who creates threads."""
+    create = threading.Thread.__init__
+
+    @functools.wraps(create)
+    def noted(self: threading.Thread, *args: Any, **options: Any) -> None:
+        create(self, *args, **options)
+        callers = (package(frame.f_code.co_filename) for frame, _ in traceback.walk_stack(sys._getframe(1)))
+        if next((caller for caller in callers if caller != "threading"), "") is None:
+            _own.add(self)
+
+    threading.Thread.__init__ = noted  # type: ignore[method-assign]
 
 
 def finish() -> None:
@@ -33,10 +54,13 @@ def finish() -> None:
     if _thread._count():
         atexit._run_exitfuncs()
     for thread in _wait(end, only_own=False):
-        print(
-            f"warning: the daemon thread {thread.name} ends with the attempt, but is not done: join or stop it in task_postrun",
-            file=sys.stderr,
+        problem = (
+            f"the daemon thread {thread.name} ends with the attempt, but is not done: join or stop it in task_postrun"
         )
+        if thread in _own:
+            _refusal.record(Fatal(problem, type="unfinished_thread"))
+        else:
+            print(f"warning: {problem}", file=sys.stderr)
 
 
 def _wait(end: float, only_own: bool) -> list[threading.Thread]:

@@ -14,6 +14,7 @@ from typing import Any
 from celery import states
 from celery.result import ResultSet
 
+from .._standins import _refusal
 from . import _server
 
 _STORED = 4096
@@ -72,7 +73,10 @@ def read(result: Any) -> list[Any]:
     progress = _server.task(result.app, result.id).get("progress")
     ids = progress.get(_KEY, []) if isinstance(progress, dict) else []
     if ids is None:
-        raise NotImplementedError(f"task {result.id} has started too many tasks to list them: let it return their ids")
+        _refusal.refuse_part(
+            "celery",
+            NotImplementedError(f"task {result.id} has started too many tasks to list them: let it return their ids"),
+        )
     if isinstance(ids, str):
         ids = json.loads(zlib.decompress(base64.b64decode(ids)))
     started = [_restore(child, result)[0] for child in ids]

@@ -9,6 +9,7 @@ from urllib.parse import quote
 from celery import states
 from celery.app import control
 
+from .._standins import _refusal
 from .._tasks import _client
 from . import _hooks, _message, _migration, _options, _server, _store
 from ._backend import id_of
@@ -73,7 +74,9 @@ class Control(control.Control):  # type: ignore[misc]
             _server.submit_task(app, json.dumps(call).encode())
 
     def purge(self, connection: Any = None) -> NoReturn:
-        raise NotImplementedError("control purge does not exist in Windrow: use `windrow queue purge`")
+        _refusal.refuse_part(
+            "celery", NotImplementedError("control purge does not exist in Windrow: use `windrow queue purge`")
+        )
 
     discard_all = purge
 
@@ -123,7 +126,10 @@ class Control(control.Control):  # type: ignore[misc]
         return [{name: reply} for name, reply in (self.inspect(destination=workers).ping() or {}).items()]
 
     def broadcast(self, command: str, *args: Any, **options: Any) -> NoReturn:
-        raise NotImplementedError(f"control {command} does not exist in Windrow: see `windrow cluster worker --help`")
+        _refusal.refuse_part(
+            "celery",
+            NotImplementedError(f"control {command} does not exist in Windrow: see `windrow cluster worker --help`"),
+        )
 
 
 def listed(value: Any) -> list[Any]:

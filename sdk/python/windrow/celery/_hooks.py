@@ -19,6 +19,7 @@ from celery.app.task import Context
 from celery.exceptions import ImproperlyConfigured
 
 from .._checks import _reachable
+from .._standins import _refusal
 from . import _attempt, _server, _values
 
 CANVAS = ("callbacks", "errbacks", "chain", "chord", "group", "group_index")
@@ -182,7 +183,10 @@ class CanvasAttribute:
 
     def _refuse(self, request: Any) -> None:
         if (attempt := _attempt.current) and attempt.in_graph and request.id == attempt.id:
-            raise ImproperlyConfigured(
-                f"request.{self._name} does not exist, because the canvas was submitted as a whole: set"
-                " app.conf.windrow_step_by_step = True, and push again"
+            _refusal.refuse_part(
+                "celery",
+                ImproperlyConfigured(
+                    f"request.{self._name} does not exist, because the canvas was submitted as a whole: set"
+                    " app.conf.windrow_step_by_step = True, and push again"
+                ),
             )

@@ -7,6 +7,7 @@ from typing import Any
 
 from celery.app import control
 
+from .._standins import _refusal
 from . import _names, _options, _server
 from ._backend import arguments_of, id_of, name_of, queue_of
 
@@ -23,8 +24,11 @@ class Inspect(control.Inspect):  # type: ignore[misc]
     def _request(self, command: str, **options: Any) -> Any:
         answer = getattr(self, f"_{command}", None)
         if answer is None:
-            raise NotImplementedError(
-                f"inspect {command} does not exist in Windrow: see `windrow cluster worker --help`"
+            _refusal.refuse_part(
+                "celery",
+                NotImplementedError(
+                    f"inspect {command} does not exist in Windrow: see `windrow cluster worker --help`"
+                ),
             )
         only = [self.destination] if isinstance(self.destination, str) else self.destination
         workers = _server.request(self.app, "GET", "/v1/workers")["items"]

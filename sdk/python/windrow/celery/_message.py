@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any
+from typing import Any, NoReturn
 
 import kombu
 from celery.utils.saferepr import saferepr
@@ -15,13 +15,17 @@ from kombu.exceptions import OperationalError
 from kombu.transport import memory
 from kombu.utils.uuid import uuid
 
+from .._standins import _refusal
 from .._tasks import _host
-from . import _attempt, _hooks, _names, _options, _server, _store, _values
+from . import _attempt, _hooks, _migration, _names, _options, _server, _store, _values
 from ._plan import BUILT_IN, Form, name_of
 from ._values import KEY
 
 MARK = "windrow_message"
 """The header of each call that was a message."""
+
+FOLLOWS = "windrow_follows"
+"""The header of a callback or a later step. It has the id of the task before it, or that of its chord's header."""
 
 _EMBEDDED = dict.fromkeys(("callbacks", "errbacks", "chain", "chord"))
 
@@ -33,7 +37,23 @@ _TURNS = 30  # seconds for which a message waits until its id is free
 class Channel(memory.Channel):  # type: ignore[misc]
     def basic_publish(self, message: Any, exchange: str, routing_key: str, **options: Any) -> None:
         if "hostname" not in (message.get("headers") or {}):  # otherwise it is an event, and the server has its own
-            raise NotImplementedError("Windrow has no broker for other messages than tasks: use kombu.Connection(url)")
+            _refusal.refuse_part(
+                "celery",
+                NotImplementedError("Windrow has no broker for other messages than tasks: use kombu.Connection(url)"),
+            )
+
+    def queue_declare(self, queue: Any = None, passive: bool = False, **options: Any) -> Any:
+        if passive or _migration.is_task_calling():
+            self._refuse_reading()
+        return super().queue_declare(queue, passive, **options)
+
+    def _refuse_reading(self, *args: Any, **options: Any) -> NoReturn:
+        """Keeps code that monitors queues from finding them empty."""
+        problem = "Windrow has no broker whose queues you could read: use `windrow queue list` or the API"
+        _refusal.refuse_part("celery", NotImplementedError(problem))
+
+    basic_get = queue_purge = _refuse_reading
+    client = property(_refuse_reading)  # with Redis
 
 
 class Transport(memory.Transport):  # type: ignore[misc]
@@ -76,6 +96,9 @@ class Producer:
         if attempt and headers["id"] == attempt.id:
             attempt.next = form
         elif attempt:
+            if (sender := self._app.current_worker_task) and not _migration.is_task_calling():
+                is_body = not attempt.in_graph and attempt.last and vars(sender.request).get("chord")
+                form["headers"][FOLLOWS] = sender.request.group if is_body else attempt.id
             _start(self._app, shrunk(self._app, form, _server.MAX_CALL), headers["id"])
         else:
             _server.submit_task(self._app, json.dumps(form).encode())
@@ -169,15 +192,21 @@ def _queue(app: Any, exchange: str, routing_key: str, declared: list[Any]) -> st
         for binding in (queue, *queue.bindings):
             if binding.exchange is not None and binding.exchange.name == exchange:
                 if binding.exchange.type == "fanout":
-                    raise NotImplementedError(
-                        f"the exchange {exchange} sends a task to all workers: use a queue, and a group"
+                    _refusal.refuse_part(
+                        "celery",
+                        NotImplementedError(
+                            f"the exchange {exchange} sends a task to all workers: use a queue, and a group"
+                        ),
                     )
                 if _matches(binding.routing_key or "", routing_key, binding.exchange.type == "topic"):
                     found.add(queue.name)
     if len(found) != 1:
-        raise NotImplementedError(
-            f"the exchange {exchange} sends the routing key {routing_key} to {len(found)} of the queues in task_queues, but a"
-            " task needs exactly one: name it with the option queue"
+        _refusal.refuse_part(
+            "celery",
+            NotImplementedError(
+                f"the exchange {exchange} sends the routing key {routing_key} to {len(found)} of the queues in task_queues, but a"
+                " task needs exactly one: name it with the option queue"
+            ),
         )
     return str(found.pop())
 

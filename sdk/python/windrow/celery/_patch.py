@@ -21,6 +21,7 @@ from celery.exceptions import Ignore, ImproperlyConfigured
 from celery.result import AsyncResult
 from kombu.transport import TRANSPORT_ALIASES
 
+from .._standins import _refusal
 from .._tasks import _host
 from . import (
     _attempt,
@@ -190,8 +191,11 @@ def _on_replace(original: Any) -> Any:
         if attempt.in_graph and _host.envelope.get(
             "client_id"
         ):  # the graph could not wait for the task that takes its id
-            raise ImproperlyConfigured(
-                "this replacement must be sent step by step: set app.conf.windrow_step_by_step = True"
+            _refusal.refuse_part(
+                "celery",
+                ImproperlyConfigured(
+                    "this replacement must be sent step by step: set app.conf.windrow_step_by_step = True"
+                ),
             )
         try:
             return _beside.on_way(_beside.MESSAGES, original, self, signature)

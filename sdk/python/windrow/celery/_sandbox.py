@@ -21,7 +21,7 @@ from .._sandbox import _failure as _sdk_failure
 from .._sandbox import _manifest as _sdk_manifest
 from .._sandbox import _run
 from .._schema import _json
-from .._standins import _sentry
+from .._standins import _missing_files, _sentry
 from .._tasks import _host
 from .._tasks._task import tasks as sdk_tasks
 from ..django import _databases, _files, _setup
@@ -54,7 +54,9 @@ def load(entry: str) -> None:
     global _app, _worker
     _attempt.current = _attempt.Attempt()
     _patch.install()
+    _missing_files.watch()
     _leftovers.watch()
+    _background.watch()
     _databases.install_drivers()
     module, _, name = entry.partition(":")
     if not hasattr(importlib.import_module(module), name):  # find_app would hide each AttributeError

@@ -15,6 +15,7 @@ from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
 from .._schema import _form
+from .._standins import _refusal
 from .._tasks import _canvas, _children, _client, _host, _task
 from .._tasks._canvas import Canvas
 from . import _result
@@ -74,7 +75,10 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
     def get_result(self, result_id: str) -> base.TaskResult:
         """Returns the state of a task, and its result if it has ended."""
         if _host.in_task():
-            raise RuntimeError("a running task cannot read the results of others: use windrow.chain to pass them on")
+            _refusal.refuse_part(
+                "django",
+                RuntimeError("a running task cannot read the results of others: use windrow.chain to pass them on"),
+            )
         try:
             found = _find(urllib.parse.quote(result_id, safe=""))
             task = import_string(found["task"].partition(".")[2])

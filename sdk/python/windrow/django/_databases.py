@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .._errors import DefinitionError
+from .._standins import _refusal
 from . import _files, _setup
 
 hosts: list[str] = []
@@ -113,7 +114,7 @@ def _refuse_files() -> None:
 
     def get_new_connection(self: Any, parameters: Any) -> Any:
         if not self.is_in_memory_db():
-            raise ImproperlyConfigured(_NO_FILES.format(self.alias))
+            _refusal.refuse_part("sqlite3", ImproperlyConfigured(_NO_FILES.format(self.alias)))
         return connect(self, parameters)
 
     DatabaseWrapper.get_new_connection = get_new_connection

@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 
 from .._checks import _reachable
 from .._errors import Fatal
-from .._standins import _refusal
+from .._standins import _missing_files, _refusal
 
 _STATIC = "/app/.windrow/static"
 """The push lists the static files that it has left out in this file."""
@@ -50,6 +50,7 @@ def guard() -> None:
         setattr(FileSystemStorage, name, _guarded(getattr(FileSystemStorage, name), scratch, before))
     root = os.path.abspath(settings.MEDIA_ROOT)
     if root not in (scratch, os.getcwd(), os.sep):
+        _missing_files.shared[root] = f"{_ADVICE}, and use default_storage"
         _refusal.final_checks.append(functools.partial(_check_unchanged, root, dict(_files(root))))
     if os.path.exists(_STATIC):
         _guard_static()

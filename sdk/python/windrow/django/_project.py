@@ -12,6 +12,7 @@ from typing import Any
 from .._checks import _blockers
 from .._errors import DefinitionError
 from .._sandbox import _user_module
+from .._standins import _missing_files
 from .._tasks import _task
 from . import _databases, _setup
 
@@ -25,6 +26,7 @@ def load(folder: str) -> None:
             os.path.join(_user_module.folder_of("manage", folder), "manage.py")
         )
     _blockers.check_versions()
+    _missing_files.watch()
     _databases.install_drivers()
     import django
 

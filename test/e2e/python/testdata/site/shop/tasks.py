@@ -1,5 +1,6 @@
 import contextlib
 import functools
+import os
 import tempfile
 import time
 
@@ -42,6 +43,10 @@ def swallow(what):
             default_storage.exists("a.txt")
         elif what == "path":
             default_storage.path("a.txt")
+        elif what == "list":
+            list(settings.MEDIA_ROOT.glob("*.txt"))
+        elif what == "spool":
+            os.path.exists("/var/spool/shop/orders.csv")
         elif what == "static":
             finders.find(".".join(["site", "css"]))  # with its name in the code, it would be uploaded
         else:
