@@ -61,6 +61,16 @@ def stops(self, state, meta):
     raise Ignore("no longer needed")
 
 
+class Wrapped(app.Task):
+    def __call__(self, *args, **kwargs):
+        return super().__call__(*args, **kwargs)
+
+
+@app.task(name="wrapped", base=Wrapped, bind=True)
+def wrapped(self):
+    return len(self.request_stack)  # a second request would get the task's children and changes
+
+
 @app.task(name="tells", bind=True)
 def tells(self, value):
     return [self.request.argsrepr, self.request.kwargsrepr, value]
@@ -572,6 +582,10 @@ class Attempts(unittest.TestCase):
         del sys.modules["celeryapp"]
         _attempt.current = app._local.backend = None
         _sandbox._set_task_join_will_block(False)
+        _sandbox.trace.reset_worker_optimizations(app)
+
+    def test_task_class_that_calls_super_keeps_the_request(self):
+        self.assertEqual(self.run_attempt("wrapped")[_host.OUTPUT], 1)
 
     def run_attempt(self, task, *args, checkpoint=b"", **call):
         """Returns the operations of an attempt that report something."""

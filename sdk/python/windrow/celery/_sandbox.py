@@ -69,7 +69,8 @@ def load(entry: str) -> None:
     _signals.start(app)
     _sentry.prepare()
     _databases.prepare()
-    app.finalize(auto=True)
+    # Without this, a task class that calls super().__call__ would work on a copy of its request.
+    trace.setup_worker_optimizations(app, _signals.HOSTNAME)
     _migration.freeze(app)
     _models.install()
     _preload(app)
