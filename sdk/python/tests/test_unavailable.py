@@ -120,7 +120,7 @@ class Unavailable(unittest.TestCase):
         job = """
             import sys, windrow
             from windrow._standins import _unavailable
-            sys.path.append(__file__[:-6] + "site-packages")
+            sys.path.insert(0, __file__[:-6] + "site-packages")
             with _unavailable.replacing_failed_imports():  # as for an application
                 from git import Repo
                 try:
@@ -142,7 +142,7 @@ class Unavailable(unittest.TestCase):
             import importlib, sys, windrow
             from windrow._checks import _reachable
             from windrow._standins import _unavailable
-            sys.path.append(__file__[:-6] + "site-packages")
+            sys.path.insert(0, __file__[:-6] + "site-packages")
 
             def scan():
                 try:
