@@ -135,7 +135,7 @@ class Unavailable(unittest.TestCase):
         warning, pong, failure = guest(job, program, **{"site-packages/git.py": package})
         self.assertEqual(pong, ["pong", None])
         for text in (warning, failure):
-            self.assertRegex(text, "git cannot work .* at git.py:1: FileNotFoundError")
+            self.assertRegex(text, "cannot work .* importing git fails .* at git.py:1: FileNotFoundError")
 
     def test_failed_imports_in_functions_packages_and_namespaces_get_stand_ins(self):
         job = """
