@@ -18,6 +18,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/airflow"
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -29,6 +30,9 @@ const (
 	casesFolder    = "testdata/airflow"
 	casesVariables = `{"stage": "prod", "batch": 100, "limits": {"rows": 5}}`
 )
+
+// casesEnvironment has variables of Airflow's processes. Windrow finds them in a Compose file.
+var casesEnvironment = []string{"STAGE=production", "AIRFLOW_VAR_TARGET_SCHEMA=live", "AIRFLOW__CORE__MAX_ACTIVE_RUNS_PER_DAG=15", "SHOP_TOKEN=tea"}
 
 // airflowVersions are those whose answers are recorded.
 var airflowVersions = []string{"2.11", "3.3"}
@@ -71,6 +75,19 @@ var refusedCases = map[string]string{
 	"2.11 autocommit_and_wait":    "was not committed",
 	"2.11 autocommit_in_callback": "was not committed",
 	"2.11 autocommit_by_option":   "was not committed",
+
+	"caught_host":          "no connection",
+	"caught_program":       "cannot start programs",
+	"caught_password":      "AIRFLOW_CONN_API",
+	"caught_database":      "template1",
+	"compose_credential":   "SHOP_TOKEN",
+	"shell_credential":     "SHOP_TOKEN",
+	"shell_host":           "no connection",
+	"shell_sed":            "in a replacement",
+	"shell_date":           "unsupported time",
+	"shell_printf":         "a part of the format",
+	"shell_substitution":   "process substitution",
+	"shell_unnamed_folder": "write the full path",
 }
 
 // answers has what happened in each DAG: a line with the states for each run, and the lines that its code has sent.
@@ -95,6 +112,9 @@ func startWitness(t *testing.T) *witness {
 		login, password, _ := r.BasicAuth()
 		fmt.Fprintf(out, `{"items": [1, 2], "query": %q, "allowed": %t}`, r.URL.RawQuery, login == "ann" && password == "key123")
 	})
+	routes.HandleFunc("GET /tenant", func(out http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(out, r.Header.Values("X-Tenant"))
+	})
 	w.Server = httptest.NewServer(routes)
 	t.Cleanup(w.Close)
 	return w
@@ -112,6 +132,11 @@ func (w *witness) with(runs answers) answers {
 
 func (w *witness) connection() string {
 	return strings.Replace(w.URL, "//", "//ann:key123@", 1) + "?project=p1"
+}
+
+// tenant returns a connection with a default header, as an environment variable.
+func (w *witness) tenant() string {
+	return "AIRFLOW_CONN_TENANT=" + w.URL + "?X-Tenant=first"
 }
 
 func answersFile(version string) string {
@@ -134,6 +159,7 @@ func TestAirflowRecord(t *testing.T) {
 			record.Env = append(os.Environ(), "AIRFLOW_HOME="+home, "AIRFLOW_VERSION="+version, "NOTES="+w.URL, "AIRFLOW__CORE__LOAD_EXAMPLES=False",
 				"AIRFLOW__CORE__DAGBAG_IMPORT_TIMEOUT=0", "AIRFLOW_CONN_API="+w.connection(), "PYTHONPATH="+filepath.Join(home, "dags"),
 				fmt.Sprintf("AIRFLOW_CONN_POSTGRES_DEFAULT=postgres://%s:%s@%s/postgres", db.Login, db.Password, db.Addr()))
+			record.Env = slices.Concat(record.Env, casesEnvironment, []string{w.tenant()})
 			if out, err := record.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out[max(0, len(out)-5000):])
 			}
@@ -207,14 +233,20 @@ func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) []wi
 	t.Helper()
 	connect(t, c, "postgres_default", "postgres", testservice.Postgres(t))
 	putConnections(t, c, map[string]string{"api": fmt.Sprintf(`{"uri": %q}`, w.connection()), "notes": fmt.Sprintf(`{"base_url": %q}`, w.URL)})
+	imported, err := airflow.Read([]byte(w.tenant()))
+	if err == nil {
+		_, err = c.Connections.Put(t.Context(), imported[0].Name, imported[0].Settings)
+	}
 	var variables map[string]json.RawMessage
-	err := json.Unmarshal([]byte(casesVariables), &variables)
+	err = cmp.Or(err, json.Unmarshal([]byte(casesVariables), &variables))
 	for key, value := range variables { // order: each is set alone
 		_, failed := c.Variables.Put(t.Context(), key, wire.VariableSettings{Value: value})
 		err = cmp.Or(err, failed)
 	}
 	dir := filepath.Join(t.TempDir(), "dags")
 	copyCases(t, dir)
+	compose := fmt.Appendf(nil, "services: {worker: {image: 'apache/airflow', environment: [%s]}}", strings.Join(casesEnvironment, ", "))
+	err = cmp.Or(err, os.WriteFile(filepath.Join(dir, "compose.yaml"), compose, 0o600))
 	settings := fmt.Appendf(nil, "[tool.windrow.env]\nAIRFLOW_VERSION = %q\nNOTES = \"http://notes\"\n", version)
 	if err := cmp.Or(err, os.WriteFile(filepath.Join(dir, "pyproject.toml"), settings, 0o600)); err != nil {
 		t.Fatal(err)

@@ -1140,3 +1140,50 @@ for way in WAYS:
 @case()
 def password_by_none(see):
     task(lambda: see([store_field(way, "login") for way in WAYS]), task_id="store")()
+
+
+@case()
+def compose_settings(see):
+    @task
+    def read(dag=None):
+        from airflow.configuration import conf
+
+        see(os.getenv("STAGE", "test"), Variable.get("target_schema", "scratch"), dag.max_active_runs)
+        see(conf.getint("core", "max_map_length", fallback=0), IS_OLD or conf.get("standard", "venv_install_method"))
+
+    read()
+
+
+@case()
+def compose_credential(see):
+    task(lambda: see(attempt(lambda: os.getenv("SHOP_TOKEN", ""))), task_id="read")()
+
+
+@case()
+def http_own_header(see):
+    task(lambda: see([HttpHook("GET", "tenant").run("tenant", headers=own).text for own in ({}, {"x-tenant": "second"})]), task_id="get")()
+
+
+CAUGHT = {
+    "host": lambda: urllib.request.urlopen("http://127.0.0.1:1").status,
+    "program": lambda: os.popen("echo a").read(),
+    "password": lambda: BaseHook.get_connection("api").password,
+    "database": lambda: PostgresHook(database="template1").get_first("select current_database()"),
+}
+for kind in CAUGHT:
+    case(dag_id=f"caught_{kind}")(lambda see: task(lambda kind: see(attempt(CAUGHT[kind])), task_id="work")(kind))
+
+HERE = pathlib.Path(__file__).parent
+SCRIPTS = {
+    "sed": r"echo 'a,b;c' | sed -E 's/([a-z]),/\U\1-/' | cut -d';' -f1",
+    "date": "date -u -d '2025-03-31 last monday' +%F || true",
+    "printf": "printf '%05.1f|' 3.14159; echo $((7/2))",
+    "sort": r"printf 'b\nA\na\n10\n9\n' | LC_ALL=C sort | tr '\n' ,",
+    "host": "curl -s http://127.0.0.1:1; echo $?",
+    "substitution": "cat <(echo a) | cat",
+    "credential": "echo ${SHOP_TOKEN:-none}",
+    "named_folder": f"set -eu; [ -f {HERE}/query.sql ] && echo found || echo missing",
+    "unnamed_folder": f"cd /; [ -f {HERE.relative_to('/')}/query.sql ] && echo found || echo missing",
+}
+for kind, script in SCRIPTS.items():
+    case(dag_id=f"shell_{kind}")(lambda see: show(see, BashOperator(task_id="script", bash_command=script).output))
