@@ -207,3 +207,19 @@ class SQLAlchemy(Comparison):
                 orm.configure_mappers()
                 return "views" in str(select(Event))
             """)
+
+
+@needs("boto3")
+class Botocore(Comparison):
+    def test_sessions_share_no_models(self):
+        self.check("""
+            import sys
+            import boto3, botocore.session
+            import windrow.airflow._providers
+
+            sys.modules["airflow.providers.amazon.aws.hooks.s3"] = botocore
+
+            def task():
+                models = (botocore.session.Session().get_service_data("s3") for _ in range(2))
+                return [len(model.pop("operations")) for model in models], boto3.Session().get_available_services()
+            """)

@@ -16,7 +16,7 @@ import warnings
 
 from .._errors import DefinitionError
 from .._sandbox import _packages, _run
-from . import _django, _jinja, _libraries, _project
+from . import _airflow, _django, _jinja, _libraries, _project
 
 _NOTICE = "windrow: preloading"
 """If the log of a failed upload has this line, the host imports the module again, without preloading."""
@@ -49,6 +49,7 @@ def run() -> bool:
     try:
         with warnings.catch_warnings(), _project.refusing_imports():
             warnings.simplefilter("ignore")
+            _airflow.preload()
             _django.preload()
             _jinja.preload()
             _libraries.preload()

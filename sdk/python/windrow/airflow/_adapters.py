@@ -123,7 +123,11 @@ def _sql(module: Any) -> None:
 
 def _postgres(module: Any) -> None:
     """The hook prefers psycopg 3. Projects from before Airflow 3.2 expect the connections of psycopg2."""
-    if _project.version(_graph.origin()).major == 2 or (3, 0) <= _project.release() < (3, 2):
+    folder = os.environ.get("AIRFLOW__CORE__DAGS_FOLDER")  # no file of the user runs if an operator imports the hook
+    if _project.version(f"{folder}/any.py" if folder else _graph.origin()).major == 2 or (
+        3,
+        0,
+    ) <= _project.release() < (3, 2):
         module.USE_PSYCOPG3 = False
         module.PostgresHook.sqlalchemy_scheme = property(lambda self: self._sqlalchemy_scheme or "postgresql+psycopg2")
 
