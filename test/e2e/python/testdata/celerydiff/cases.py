@@ -588,6 +588,23 @@ def queues_and_priorities():
     return get(by_topic), raised(echo.apply_async, queue="unknown"), usual, priority, origin == [parent.id] * 2, echo.max_retries
 
 
+class Wrapped(app.Task):
+    def __call__(self, *args, **kwargs):
+        return super().__call__(*args, **kwargs)
+
+
+@app.task(name="wrapped", base=Wrapped, bind=True)
+def wrapped(self):
+    echo.delay(1)
+
+
+@case("plain hooks")
+def task_class_that_calls_super():
+    result = wrapped.delay()
+    get(result)
+    return [get(child) for child in result.children]
+
+
 class Named(app.Task):
     def shadow_name(self, args, kwargs, options):
         return f"named {len(args)}"
@@ -762,7 +779,26 @@ def forget():
     unknown, known = app.AsyncResult(str(uuid.uuid4())), echo.delay(1)
     started = app.AsyncResult(get(child.delay()))
     get(known), get(started)
-    return [(result.forget(), app.AsyncResult(result.id).state) for result in (unknown, known)], started.forget()
+    return [(result.forget(), app.AsyncResult(result.id).state) for result in (unknown, known, started)]
+
+
+@app.task(name="reads_states")
+def reads_states(ids):
+    if SYSTEM == "celery":  # its worker stores the result a moment after it has sent the callback
+        until(lambda: all(app.AsyncResult(id).ready() for id in ids))
+    return [app.AsyncResult(id).state for id in ids]
+
+
+@app.task(name="lingers", after_return=lambda *_: redis("BLPOP", key(), 1))
+def lingers():
+    pass
+
+
+@case("hooks")
+def state_in_a_callback():
+    first, *header = (lingers.si().set(task_id=str(uuid.uuid4())) for _ in range(3))
+    body = reads_states.si([member.id for member in header])
+    return get((first | reads_states.si([first.id])).delay()), get(chord(header, body).delay())
 
 
 @case(since=(5, 7))

@@ -50,7 +50,8 @@ def journal(system):
 
 @contextlib.contextmanager
 def running(env, log, *command):
-    process = subprocess.Popen([sys.executable, "-m", "celery", "-A", "application", *command], env=env, stdout=log, stderr=log)
+    loader = ["--loader", "windrow.celery.Loader"] if env["SYSTEM"] == "windrow" else []
+    process = subprocess.Popen([sys.executable, "-m", "celery", *loader, "-A", "application", *command], env=env, stdout=log, stderr=log)
     try:
         yield
     finally:
@@ -73,6 +74,8 @@ def compare(names):
                 subprocess.run([sys.executable, __file__, "--migrate"], env=env, check=True)
         options = ["-Q", ",".join(QUEUES), "--concurrency=3", "--without-mingle", "--without-gossip", "--without-heartbeat"]
         stack.enter_context(running(envs["celery"], log, "worker", *options))
+        if VARIANT == "side":
+            stack.enter_context(running(envs["windrow"], log, "worker", *options))
         if VARIANT == "django":
             stack.enter_context(running(envs["celery"], log, "beat", "--scheduler=django"))
         programs = [
