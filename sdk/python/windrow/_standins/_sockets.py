@@ -8,6 +8,7 @@ because drivers resolve a name before they connect, and the project's own code i
 from __future__ import annotations
 
 import _socket
+import contextlib
 import ipaddress
 import json
 import os
@@ -75,10 +76,10 @@ def _project_line() -> str:
 def getpeername(self: socket.socket) -> Any:
     address = _socket.socket.getpeername(self)
     if _project_line() and ipaddress.ip_address(address[0]) in _PLACEHOLDERS:
-        name = _socket.getnameinfo(address, 0)[0]
-        _refuse(
-            name, f"only the node knows which address of {name} it has connected to: resolve the name first", OSError
+        problem = (
+            "only the node knows the address that it has connected to: resolve the name, and connect to the result"
         )
+        _refusal.refuse_part("socket", OSError(problem))
     return address
 
 
@@ -141,7 +142,13 @@ def gethostbyaddr(host: Any) -> tuple[str, list[str], list[str]]:
 
 
 def getnameinfo(sockaddr: Any, flags: int) -> tuple[str, str]:
-    address, service = _socket.getnameinfo(sockaddr, flags | socket.NI_NUMERICHOST)
+    address, port, *_ = sockaddr
+    if not _is_address(address):
+        raise _unknown_name()
+    service = str(port)
+    if not flags & socket.NI_NUMERICSERV:
+        with contextlib.suppress(OSError):  # most ports have no name
+            service = socket.getservbyport(port, "tcp")
     try:
         return address if flags & socket.NI_NUMERICHOST else gethostbyaddr(address)[0], service
     except socket.herror:
