@@ -81,6 +81,12 @@ func pinsForCelery(t *testing.T, own string) string {
 	if version := os.Getenv("WINDROW_CELERY"); version != "" {
 		own += "celery==" + version + "\nkombu\n" // each version of Celery needs its own
 	}
+	return replacePins(t, own)
+}
+
+// replacePins does the same for any test. A line of own without a version removes a pin.
+func replacePins(t *testing.T, own string) string {
+	t.Helper()
 	pins := own
 	for line := range strings.Lines(docs.Read(t, constraints)) {
 		if name, _, _ := strings.Cut(line, "=="); !strings.Contains(own, "\n"+name+"==") && !strings.Contains(own, "\n"+name+"\n") {

@@ -36,6 +36,13 @@ func TestPackages(t *testing.T) {
 	c := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t)).Client()
 	t.Run("pandas", func(t *testing.T) { checkSales(t, c) })
 	t.Run("pictures", func(t *testing.T) { checkPictures(t, c) })
+	t.Run("older", func(t *testing.T) {
+		replacePins(t, "\n"+docs.Read(t, "testdata/older/requirements.txt"))
+		pushFirst(t, c, "older", "testdata/older")
+		for _, line := range resultOf[[]string](t, c, "older.differences") {
+			t.Errorf("unlike on Linux, %s", line)
+		}
+	})
 	t.Run("common", func(t *testing.T) {
 		archive := pushFirst(t, c, "common", "testdata/common")
 		checkTable(t, c)

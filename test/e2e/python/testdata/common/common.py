@@ -23,6 +23,9 @@ import jiter
 import markupsafe
 import msgpack
 import msgspec
+import nacl.bindings
+import nacl.public
+import nacl.signing
 import nh3
 import numpy as np
 import orjson
@@ -237,6 +240,15 @@ def _():
     same(bson.decode(bson.encode({"n": 2**40, "id": bson.ObjectId("a" * 24)})), {"n": 2**40, "id": bson.ObjectId("a" * 24)})
 
 
+@uses("pynacl")
+def _():
+    """signs, and opens a sealed box"""
+    seed = os.urandom(32)
+    same(nacl.signing.SigningKey(seed).sign(b"a").signature, ed25519.Ed25519PrivateKey.from_private_bytes(seed).sign(b"a"))
+    box = nacl.public.SealedBox(nacl.public.PrivateKey.generate())
+    same(box.decrypt(box.encrypt(b"a" * 1000)), b"a" * 1000)
+
+
 @uses("pyyaml")
 def _():
     """loads with the parser in C"""
@@ -293,6 +305,7 @@ def draw() -> dict:
     keys = ed25519.Ed25519PrivateKey.generate(), ec.generate_private_key(ec.SECP256R1())
     values = [key.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo) for key in keys]
     values.append(ec.derive_private_key(1, ec.SECP256R1()).sign(b"", ec.ECDSA(hashes.SHA256())))  # it has a nonce
+    values.append(nacl.bindings.crypto_box_keypair())
     values += [bcrypt.gensalt(), bson.ObjectId().binary[4:9], os.urandom(8), secrets.token_bytes(8), uuid.uuid4(), uuid.uuid7().bytes[10:]]
     values += [random.random(), np.random.rand(), np.random.randn(), FRESH.normal(), FRESH.spawn(1)[0].random()]
     return {"unique": [hashlib.sha256(repr(v).encode()).hexdigest() for v in values], "seeded": SEEDED.normal(), "clock": time.monotonic()}
