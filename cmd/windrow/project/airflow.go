@@ -11,8 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 // airflowSetup is what the Compose file, the Dockerfile and airflow.cfg of a project say about its installation of Airflow.
@@ -186,35 +184,6 @@ func (s *airflowSetup) add(c *container) {
 	}
 	for place, dir := range c.mounts { // order: each is set alone
 		s.mounts[place] = cmp.Or(s.mounts[place], dir)
-	}
-}
-
-// pinImage limits pandas to the major version of the project's image, because pandas 3 gives other results without an error.
-// It names the other packages that the code takes from the image.
-func (s *airflowSetup) pinImage(req *requirements, code *dagCode, note func(string)) {
-	if s.version == "" {
-		return
-	}
-	lowest := map[string]string{}
-	for _, line := range slices.Concat(req.lines, req.limits) {
-		if m := lowestVersion.FindStringSubmatch(line); m != nil {
-			lowest[sourceName(nameOf(line))] = m[2]
-		}
-	}
-	predatesPandas3 := wheel.CompareVersions(s.version, "3.2") < 0
-	if predatesPandas3 && wheel.CompareVersions(cmp.Or(lowest["pandas"], "0"), "3") < 0 {
-		req.limits = append(req.limits, "pandas<3")
-		lowest["pandas"] = "2"
-	}
-	var newer []string
-	for _, name := range code.fromImage() {
-		if lowest[name] == "" {
-			newer = append(newer, name)
-		}
-	}
-	if len(newer) > 0 {
-		note(fmt.Sprintf("tasks run on Python 3.14 with the newest versions of these packages, not with those in the image of Airflow %s: %s. "+
-			"To keep a version, add it to your requirements", s.version, strings.Join(slices.Compact(newer), ", ")))
 	}
 }
 

@@ -265,19 +265,23 @@ func TestDAGProject_addsItsOwnFoldersOnPythonPath(t *testing.T) {
 	}
 }
 
-func TestAirflowSetup_imagePinsPandas(t *testing.T) {
-	for _, x := range []struct{ image, line, limit, named string }{
-		{"2.9.2", "pandas", "pandas<3", ": numpy."},
-		{"3.1.5", "pandas>=1.5", "pandas<3", ": numpy."},
-		{"2.9.2", "pandas>=3", "", ": numpy."},
-		{"3.3.2", "pandas", "", ": numpy, pandas."},
-		{"", "pandas", "", ""},
+func TestDAGCode_imagePinsPandas(t *testing.T) {
+	for _, x := range []struct{ release, lines, override, limit, named string }{
+		{"2.9.2", "pandas", "", "pandas<3", ": numpy, requests."},
+		{"3.3.0", "pandas>=1.5,<4|requests>=2|numpy==2.5", "", "pandas<3", ": requests."},
+		{"2.5.1", "pandas", "", "pandas<2", "using pandas<2, as in the image of Airflow 2.5.1"},
+		{"2.5.1", "pandas", "pandas==2.3.3", "", ": requests."},
+		{"2.5.1", "pandas == 2.1", "", "", ": requests."},
+		{"2.9.2", "pandas > 3", "", "", ": requests."},
+		{"3.3", "pandas", "", "pandas<4", ": numpy, requests."},
+		{"2", "awswrangler", "", "pandas<3", ": requests."},
+		{"", "pandas", "", "pandas<3", "using pandas<3"},
 	} {
-		req, note := requirements{lines: []string{x.line}}, ""
-		code := &dagCode{imported: map[string]bool{"pandas": true, "numpy": true}}
-		(&airflowSetup{version: x.image}).pinImage(&req, code, func(line string) { note = line })
-		if strings.Join(req.limits, " ") != x.limit || !strings.Contains(note, x.named) {
-			t.Errorf("%+v: got %q and the note %q", x, req.limits, note)
+		req, notes := requirements{lines: strings.Split(x.lines, "|")}, ""
+		code := &dagCode{imported: map[string]bool{"pandas": true, "requests": true}}
+		code.pinImage(&req, x.release, Options{override: strings.Fields(x.override), Progress: func(line string) { notes += line }})
+		if strings.Join(req.limits, " ") != x.limit || !strings.Contains(notes, x.named) {
+			t.Errorf("%+v: got %q and the notes %q", x, req.limits, notes)
 		}
 	}
 }

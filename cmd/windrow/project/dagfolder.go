@@ -135,6 +135,9 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	p.removeSetup(&setup)
 	p.noteVolumes(&setup, o.note)
 	version := cmp.Or(requiredAirflow(req), setup.version)
+	if chosen, ok := p.settings.Tool.Windrow.Env["AIRFLOW_VERSION"]; ok {
+		version = envText(chosen)
+	}
 	if p.settings.Tool.Windrow.Requirements == "" { // otherwise, the user has chosen the packages
 		for _, line := range setup.packages {
 			req.add(line)
@@ -144,7 +147,7 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 	code := p.code()
 	noteProviderPins(req, o.note)
 	req = code.complete(code.thaw(req, o.note))
-	setup.pinImage(&req, code, o.note)
+	code.pinImage(&req, version, o)
 	c, err := pythonContents(ctx, dagFolder, p.files, req, places[0], o)
 	if err != nil {
 		return nil, err

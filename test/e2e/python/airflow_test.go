@@ -226,6 +226,7 @@ func TestAirflowExamples(t *testing.T) {
 	}
 	c := testnode.Start(t, "--egress-allow", "127.0.0.0/8").Client()
 	startExampleSites(t, c)
+	replacePins(t, pandasOfImage)
 	passed, total := 0, 0
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".py")

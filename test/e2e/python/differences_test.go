@@ -34,6 +34,9 @@ const (
 // casesEnvironment has variables of Airflow's processes. Windrow finds them in a Compose file.
 var casesEnvironment = []string{"STAGE=production", "AIRFLOW_VAR_TARGET_SCHEMA=live", "AIRFLOW__CORE__MAX_ACTIVE_RUNS_PER_DAG=15", "SHOP_TOKEN=tea"}
 
+// pandasOfImage lets the version of Airflow choose among the wheels of pandas, see replacePins.
+const pandasOfImage = "\npandas\n"
+
 // airflowVersions are those whose answers are recorded.
 var airflowVersions = []string{"2.11", "3.3"}
 
@@ -201,6 +204,7 @@ func TestAirflowDifferences(t *testing.T) {
 	for _, version := range airflowVersions {
 		t.Run(version, func(t *testing.T) {
 			w, c := startWitness(t), testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t), "--egress-allow", "127.0.0.1").Client()
+			replacePins(t, pandasOfImage)
 			refused := pushCases(t, c, w, version)
 			runCases(t, c, regexp.MustCompile(only))
 			runs, errors := statesOfRuns(t, c)

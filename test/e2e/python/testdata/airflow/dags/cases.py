@@ -180,8 +180,24 @@ def xcom_table(see):
     task(lambda table: see(type(table).__name__, table.to_csv(), [str(kind) for kind in table.dtypes]), task_id="show")(first())
 
 
-if not IS_OLD:  # it does not know the tables of today's pandas
+if not IS_OLD:  # it needs pyarrow, whose current version does not work with the packages of its image
     case()(xcom_table)
+
+
+@case()
+def pandas_of_image(see):
+    @task
+    def work():
+        import pandas
+
+        rows = [{"name": " tea ", "price": 2.5}, {"name": None, "price": None}]
+        see("missing text", pandas.json_normalize(rows).to_dict("records")[1]["name"])
+        frame = pandas.DataFrame(rows)
+        frame["price"].fillna(0, inplace=True)
+        see("filled in place", frame["price"].tolist())
+        see("seconds", int((pandas.to_datetime(pandas.Series(["2025-03-01 12:00:00"])).astype("int64") // 10**9)[0]))
+
+    work()
 
 
 @case()
@@ -650,8 +666,7 @@ def sql_hook(see):
         hook.run(["drop table if exists items", "create table items (price numeric, n int)"])
         hook.insert_rows("items", [(1.5, 2)])
         see(hook.get_records("select * from items"), hook.get_sqlalchemy_engine().dialect.name)
-        if not IS_OLD:  # today's pandas cannot use the SQLAlchemy of Airflow 2
-            see(str(hook.get_df("select * from items").price.dtype))
+        see(str(hook.get_df("select * from items").price.dtype))
 
     work()
 
