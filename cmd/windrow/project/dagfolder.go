@@ -187,7 +187,8 @@ func (p *dagProject) noteVolumes(setup *airflowSetup, note func(string)) {
 		}
 	}
 	if len(missing) > 0 {
-		note("tasks do not get these volumes of your Airflow: " + strings.Join(missing, ", ") + ". Move files that they read into the project, and keep results in a database or in S3")
+		note("tasks do not get these volumes of your Airflow: " + strings.Join(missing, ", ") +
+			". Move files that they read into the project, and keep results in a database or in S3")
 	}
 }
 
