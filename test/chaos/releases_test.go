@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"flag"
 	"os"
 	"os/exec"
@@ -26,7 +27,9 @@ func TestReleases_stillOpen(t *testing.T) {
 	checkout.OnlyFull(t) // it compiles Python
 	t.Parallel()
 	releases, err := os.ReadDir(releasesFolder)
-	if err != nil {
+	if errors.Is(err, os.ErrNotExist) {
+		t.Skip("run make release-data for the first release")
+	} else if err != nil {
 		t.Fatal(err)
 	}
 	for _, release := range releases {
@@ -50,7 +53,7 @@ func TestReleases_record(t *testing.T) {
 		t.Skip("run make release-data VERSION=… once for each release")
 	}
 	folder := filepath.Join(releasesFolder, *recordFlag)
-	if err := os.Mkdir(folder, 0o750); err != nil { // it fails if the release has been recorded
+	if err := errors.Join(os.MkdirAll(releasesFolder, 0o750), os.Mkdir(folder, 0o750)); err != nil { // it fails if the release has been recorded
 		t.Fatal(err)
 	}
 	client := testnode.CommandLine(t)
