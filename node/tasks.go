@@ -223,7 +223,7 @@ func (r *taskReader) addLocalProgress(d *queue.Detail) {
 		d.Progress = d.Attempts[i].Progress
 	}
 	if d.State == queue.Started && d.Worker == r.ID {
-		if _, progress := r.live.Now(d.ID, d.Attempt); progress != nil {
+		if progress := r.live.LastProgress(d.ID, d.Attempt); progress != nil {
 			d.Progress = progress
 		}
 	}

@@ -14,6 +14,16 @@ import (
 type Live struct {
 	mu     sync.Mutex
 	byTask map[queue.ID]*liveLog
+	// recent has the last progress of the latest attempts that have ended. Their outcomes may not be committed
+	// yet, and readers would see the progress disappear until then.
+	recent [256]lastProgress
+	oldest int // index in recent
+}
+
+type lastProgress struct {
+	id       queue.ID
+	attempt  uint32
+	progress []byte
 }
 
 // NewLive returns an empty Live.
@@ -67,6 +77,10 @@ func (l *Live) Ended(id queue.ID, attempt uint32) {
 		x.ended = true
 		x.notify()
 		delete(l.byTask, id)
+		if x.progress != nil {
+			l.recent[l.oldest] = lastProgress{id, attempt, x.progress}
+			l.oldest = (l.oldest + 1) % len(l.recent)
+		}
 	}
 }
 
@@ -132,12 +146,27 @@ func send(to listener, text, progress []byte) error {
 	return nil
 }
 
-// Now returns the log and the progress of a running attempt.
-func (l *Live) Now(id queue.ID, attempt uint32) (log, progress []byte) {
+// LastProgress returns the newest progress of an attempt that is running or has just ended, or nil.
+func (l *Live) LastProgress(id queue.ID, attempt uint32) []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if x := l.byTask[id]; x != nil && x.attempt == attempt {
-		return x.bytes, x.progress
+		return x.progress
 	}
-	return nil, nil
+	for i := range l.recent {
+		if last := &l.recent[i]; last.id == id && last.attempt == attempt {
+			return last.progress
+		}
+	}
+	return nil
+}
+
+// Now returns the log of a running attempt.
+func (l *Live) Now(id queue.ID, attempt uint32) []byte {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if x := l.byTask[id]; x != nil && x.attempt == attempt {
+		return x.bytes
+	}
+	return nil
 }

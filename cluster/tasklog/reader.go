@@ -187,6 +187,6 @@ func (f *follower) snapshot(v *queue.View) error {
 	}
 	f.by(v.Attempt, v.Worker)
 	f.at = v.Attempt
-	log, _ := f.r.Live.Now(f.id, v.Attempt)
+	log := f.r.Live.Now(f.id, v.Attempt)
 	return f.heard(log[min(f.sent[v.Attempt], int64(len(log))):])
 }

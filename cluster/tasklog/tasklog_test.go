@@ -48,7 +48,7 @@ func TestLiveLog(t *testing.T) {
 		l.Progress(id, 1, []byte("3"))
 		synctest.Wait()
 		l.Progress(id, 1, []byte("3"))
-		if _, progress := l.Now(id, 1); string(progress) != "3" {
+		if progress := l.LastProgress(id, 1); string(progress) != "3" {
 			t.Errorf("now %q", progress)
 		}
 		l.Ended(id, 1)
