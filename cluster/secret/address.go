@@ -31,6 +31,11 @@ func newAddress(host string, port int) address {
 
 func (a address) String() string { return net.JoinHostPort(a.host, strconv.Itoa(a.port)) }
 
+// meansHost reports whether a guest that asks for one host means another. Python resolves localhost itself.
+func meansHost(asked, host string) bool {
+	return strings.EqualFold(asked, host) || asked == "127.0.0.1" && host == "localhost"
+}
+
 // isOf reports whether a connection is for this address.
 func (a address) isOf(c *command.Connection) bool {
 	t, ok := wire.FindConnectionType(c.Type)
@@ -41,7 +46,7 @@ func (a address) isOf(c *command.Connection) bool {
 		return a.isOfURL(c.BaseURL)
 	case t.Name == wire.ConnectionAWS:
 		return a.isOfAWS(c)
-	case newAddress(c.Host, 0).host != a.host:
+	case !meansHost(a.host, newAddress(c.Host, 0).host):
 		return false
 	case c.Port == 0:
 		return slices.Contains(t.Ports, uint32(a.port))
@@ -59,7 +64,7 @@ func (a address) isOfURL(text string) bool {
 	if given, err := strconv.Atoi(u.Port()); err == nil {
 		port = given
 	}
-	return newAddress(u.Hostname(), port) == a
+	return port == a.port && meansHost(a.host, newAddress(u.Hostname(), port).host)
 }
 
 // hostOf returns the host of a connection.

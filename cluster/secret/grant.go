@@ -33,7 +33,7 @@ func (g *grants) find(host string) (name string, ok bool) {
 	all := slices.Concat(g.any, g.http)
 	i := slices.Index(all, host)
 	if i < 0 {
-		i = slices.IndexFunc(all, func(name string) bool { return strings.EqualFold(name, host) })
+		i = slices.IndexFunc(all, func(name string) bool { return meansHost(host, name) })
 	}
 	if i < 0 {
 		return host, g.all
@@ -242,13 +242,10 @@ func (s *Store) IsOptional(task *queue.Spec, host string) bool {
 			patterns = append(patterns, pattern)
 		}
 	}
-	if slices.Contains(patterns, "localhost") { // Python resolves this name itself
-		patterns = append(patterns, "127.0.0.1")
-	}
 	host = newAddress(host, 0).host
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		suffix, isWildcard := strings.CutPrefix(strings.ToLower(pattern), "*")
-		return host == suffix || isWildcard && strings.HasSuffix(host, suffix)
+		return meansHost(host, suffix) || isWildcard && strings.HasSuffix(host, suffix)
 	})
 }
 
