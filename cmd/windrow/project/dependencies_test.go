@@ -139,3 +139,37 @@ func TestCheckFrameworks_refusesOnlyWhatCannotWork(t *testing.T) {
 		}
 	}
 }
+
+// The expected values are those of Python's package packaging.
+func TestNormalVersion(t *testing.T) {
+	for version, want := range map[string]string{
+		"1.20.0":         "1.20.0",
+		"0.73.0.dev":     "0.73.0.dev0",
+		"1.0-dev":        "1.0.dev0",
+		"v2024.01.05":    "2024.1.5",
+		"1.0-ALPHA.1":    "1.0a1",
+		"1.0c2":          "1.0rc2",
+		"1.0rc":          "1.0rc0",
+		"1.0-3":          "1.0.post3",
+		"1.0.rev_2.dev1": "1.0.post2.dev1",
+		"1.0+a-b":        "1.0+a.b",
+	} {
+		if got := normalVersion(version); got != want {
+			t.Errorf("%s: got %s, want %s", version, got, want)
+		}
+	}
+}
+
+func TestFolderRequirements_neverTakeAPrivatePackageFromTheDefaultIndex(t *testing.T) {
+	const indexes = "\n[tool.uv]\nindex = [{name = 'first', url = 'a'}, {name = 'private', url = 'b', explicit = true}]"
+	for source, isRefused := range map[string]bool{
+		"core = {git = 'a'}": true, "core = [{url = 'a'}]": true, "core = {index = 'private'}": true,
+		"core = {index = 'first'}": false, "unused = {git = 'a'}": false,
+	} {
+		dir := write(t, map[string]string{pyprojectFile: "[project]\ndependencies = ['Core>=1']" + indexes + "\n[tool.uv.sources]\n" + source})
+		p, _ := readPyproject(dir)
+		if _, err := folderRequirements(t.Context(), dir, dir, p); (err != nil) != isRefused {
+			t.Errorf("%s: got %v", source, err)
+		}
+	}
+}

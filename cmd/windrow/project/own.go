@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -27,7 +28,7 @@ func (p *pyproject) metadataFiles() map[string][]byte {
 	}
 	metadata := fmt.Appendf(nil, "Metadata-Version: 2.1\nName: %s\n", p.Project.Name)
 	if p.Project.Version != "" {
-		metadata = fmt.Appendf(metadata, "Version: %s\n", p.Project.Version)
+		metadata = fmt.Appendf(metadata, "Version: %s\n", normalVersion(p.Project.Version))
 	}
 	var points []byte
 	for _, group := range slices.Sorted(maps.Keys(p.Project.EntryPoints)) {
@@ -39,4 +40,30 @@ func (p *pyproject) metadataFiles() map[string][]byte {
 	folder := strings.ReplaceAll(d.name, "-", "_") + ".dist-info/"
 	files[folder+"METADATA"], files[folder+"entry_points.txt"] = metadata, points
 	return files
+}
+
+// versionParts matches the spellings of a version that PEP 440 allows. Its groups are the release, the name and number
+// of a pre-release, the same for a post-release and a development release, and the local version.
+var versionParts = regexp.MustCompile(`^v?([\d!.]*\d)(?:[-_.]?(alpha|a|beta|b|preview|pre|c|rc)[-_.]?(\d*))?` +
+	`(?:([-_.]?(?:post|rev|r)[-_.]?|-)(\d*))??(?:[-_.]?(dev)[-_.]?(\d*))?(\+.+)?$`)
+
+var leadingZeros = regexp.MustCompile(`(^|\D)0+(\d)`)
+
+// normalVersion returns a version as build systems write it to the metadata, such as 1.0.dev0 for 1.0-dev.
+func normalVersion(version string) string {
+	m := versionParts.FindStringSubmatch(strings.ToLower(version))
+	if m == nil {
+		return version
+	}
+	public := m[1]
+	if pre := m[2]; pre != "" {
+		public += cmp.Or(map[byte]string{'a': "a", 'b': "b"}[pre[0]], "rc") + cmp.Or(m[3], "0")
+	}
+	if m[4] != "" {
+		public += ".post" + cmp.Or(m[5], "0")
+	}
+	if m[6] != "" {
+		public += ".dev" + cmp.Or(m[7], "0")
+	}
+	return leadingZeros.ReplaceAllString(public, "$1$2") + strings.NewReplacer("-", ".", "_", ".").Replace(m[8])
 }

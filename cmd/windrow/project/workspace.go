@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -24,7 +25,7 @@ func withLocalPackages(r requirements, p *pyproject) (requirements, error) {
 		}
 		r.limits, r.lock = lockedLimits(locked), lockedVersions
 	}
-	if err := addSources(folders, r.dir, p); err != nil {
+	if err := cmp.Or(addSources(folders, r.dir, p), checkRemoteSources(&r, p)); err != nil {
 		return r, err
 	}
 	for i := 0; i < len(r.lines); i++ { // the list grows by the local packages that the others need
@@ -135,14 +136,48 @@ func addSources(folders map[string]string, dir string, p *pyproject) error {
 
 // localSource returns the table that takes a package from a path or a workspace, or nil. value can be a list of tables with markers.
 func localSource(value any) map[string]any {
-	list, isList := value.([]any)
-	if !isList {
-		list = []any{value}
-	}
-	for _, item := range list {
-		if source, _ := item.(map[string]any); source["path"] != nil || source["workspace"] == true {
+	for _, source := range tables(value) {
+		if source["path"] != nil || source["workspace"] == true {
 			return source
 		}
 	}
 	return nil
+}
+
+// checkRemoteSources refuses a requirement that uv takes from Git, a URL or an explicit index, if the installer would
+// look for its name in the default index instead.
+func checkRemoteSources(r *requirements, p *pyproject) error {
+	if from := filepath.Base(r.from); from != pyprojectFile && from != "uv.lock" {
+		return nil // uv applies sources to no other file
+	}
+	sources, _ := p.Tool.UV["sources"].(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(sources)) {
+		if !slices.ContainsFunc(r.lines, func(line string) bool { return nameOf(line) == nameOf(name) && !strings.Contains(line, "://") }) {
+			continue
+		}
+		for _, source := range tables(sources[name]) {
+			index, _ := source["index"].(string)
+			isExplicit := func(other map[string]any) bool { return other["name"] == index && other["explicit"] == true }
+			if source["git"] != nil || source["url"] != nil || slices.ContainsFunc(tables(p.Tool.UV["index"]), isExplicit) {
+				return fmt.Errorf(`pyproject.toml: a push cannot follow [tool.uv.sources] for %s, and the default index can have `+
+					`another package with that name: write the dependency as "%[1]s @ URL", or remove explicit from its index`, name)
+			}
+		}
+	}
+	return nil
+}
+
+// tables returns the tables in a TOML value that is a table, or a list of them.
+func tables(value any) (found []map[string]any) {
+	switch value := value.(type) {
+	case map[string]any:
+		return append(found, value)
+	case []map[string]any:
+		return value
+	case []any:
+		for _, item := range value {
+			found = append(found, tables(item)...)
+		}
+	}
+	return found
 }
