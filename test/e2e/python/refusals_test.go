@@ -19,6 +19,8 @@ var carelessCases = []struct{ task, code, want string }{
 	{"bare", `subprocess.run(["convert"])`, "command_not_found"},
 	{"bare", `os.system("convert a b")`, "command_not_found"},
 	{"bare", `shutil.which("convert")`, "command_not_found"},
+	{"bare", `os.posix_spawnp("convert", ["convert"], {})`, "command_not_found"},
+	{"bare", `os.symlink("a", "/tmp/b")`, "unavailable_package"},
 	{"bare", `multiprocessing.Lock()`, "command_not_found"},
 	{"bare", `socket.socket(type=socket.SOCK_DGRAM)`, "unavailable_package"},
 	{"bare", `socket.create_server(("", 8000))`, "unavailable_package"},

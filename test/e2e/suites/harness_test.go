@@ -95,7 +95,7 @@ type harness struct {
 const allOptional = `[tool.windrow]
 optional-hosts = ["*"]
 optional-programs = ["*"]
-optional-packages = ["dbm", "socket", "ssl"]
+optional-packages = ["ctypes", "dbm", "os", "socket", "ssl"]
 `
 
 // newHarness uploads the runner as windrow push does. So the packages are those that tasks get.

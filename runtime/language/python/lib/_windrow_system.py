@@ -34,6 +34,12 @@ def refuse_program(command, *args, **options):
     raise OSError(errno.ENOTSUP, NO_PROGRAMS)
 
 
+def _refuse_special_file(*args, **options):
+    message = "a task cannot create symbolic links or named pipes: use ordinary files"
+    on_refusal("package", "os", message)
+    raise OSError(errno.EPERM, message)
+
+
 def _kill(pid, number):
     import signal
 
@@ -48,7 +54,8 @@ def _kill(pid, number):
 def _complete_os():
     functions = {"getpid": _windrow.getpid, "kill": _kill, "fork": refuse_process}
     functions |= dict.fromkeys(("getuid", "geteuid", "getgid", "getegid"), lambda: _NOBODY)
-    functions |= dict.fromkeys(("system", "execv", "execve"), refuse_program)
+    functions |= dict.fromkeys(("system", "execv", "execve", "posix_spawn", "posix_spawnp"), refuse_program)
+    functions |= dict.fromkeys(("symlink", "mkfifo"), _refuse_special_file)
     vars(posix).update(functions)
     vars(os).update(functions)
     if not hasattr(time, "thread_time"):

@@ -49,6 +49,7 @@ _PROBES = (
     "numpy.testing",  # lscpu
     "platform",  # uname and file
     "sentry_sdk.utils",  # git, for the release
+    "tarfile",  # a symbolic link, instead of which it copies the file
     "tqdm.std",  # a lock between processes
     "uuid",  # ifconfig and ip
 )
