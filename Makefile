@@ -469,7 +469,7 @@ celery-tests: programs ## run Celery's own integration tests against a node; TES
 celery-tests-short: programs ## run those of these tests that take a minute
 	@./tools/celery-tests.sh t/integration/test_inspect.py t/integration/test_tasks.py t/integration/test_group_chains.py
 
-VARIANTS ?= plain hooks settings old side django cache
+VARIANTS ?= plain hooks settings old side layout django cache
 
 .PHONY: celery-diff
 celery-diff: ## compare Windrow with a real worker of Celery; VARIANTS selects some, CELERY another version

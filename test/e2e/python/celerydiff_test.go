@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/docs"
@@ -36,6 +37,10 @@ func TestCelery_answersAsARealWorker(t *testing.T) {
 	}
 	var db *testservice.Server
 	for _, variant := range variants {
+		if variant == "layout" {
+			t.Run(variant, func(t *testing.T) { checkLayout(t, n.Client()) })
+			continue
+		}
 		requirements, env := []string{"celery"}, map[string]string{"VARIANT": variant, "REDIS_PORT": strconv.Itoa(redis.Port)}
 		native := []string{"WINDROW_SERVER=" + n.URL(), "REDIS_PASSWORD=" + redis.Password}
 		if variant == "django" || variant == "cache" {
@@ -73,6 +78,25 @@ func TestCelery_answersAsARealWorker(t *testing.T) {
 			}
 		})
 	}
+}
+
+// checkLayout runs a project with a src folder and with imports that cannot work in a sandbox. Building python-ldap for
+// a worker needs system libraries, so the worker's answers are recorded here.
+func checkLayout(t *testing.T, c *windrow.Client) {
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, os.DirFS("testdata/celerylayout")); err != nil {
+		t.Fatal(err)
+	}
+	archive, err := project.Build(t.Context(), folder, project.Options{Entry: "jobs:app", CacheDir: packageCache(t, "celerylayout")})
+	if err == nil {
+		_, _, err = c.Modules.Push(t.Context(), "layout", bytes.NewReader(archive.Bytes))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, answer(t, c, "jobs.rate", "tax"), "21")
+	expect(t, answer(t, c, "jobs.branch", "."), "unavailable_package")
+	expect(t, answer(t, c, "jobs.whoami", "ldap://directory"), "unavailable_package")
 }
 
 // pinsForCelery lets the test install the pinned packages, except that its own pins come first. It returns all of them.
