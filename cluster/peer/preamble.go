@@ -17,10 +17,10 @@ const (
 
 // Protocol versions. With TLS, certificates authenticate both ends, and the
 // first version is used. Without TLS, both ends prove the peer secret with the
-// second one.
+// second one. So a new version adds two.
 const (
-	protocol       = 4
-	protocolSecret = 4
+	protocol       = 5
+	protocolSecret = protocol + 1
 )
 
 // Answers of the listener to a preamble.
