@@ -52,8 +52,9 @@ type Manifest struct {
 	// OptionalPackages names the packages without which the tasks of a Python module can do. If one of them
 	// cannot work, an attempt that catches the error of using it still succeeds.
 	OptionalPackages []string `json:"optional_packages,omitempty"`
-	// OptionalPrograms and OptionalHosts say the same of programs and of hosts without a connection.
+	// OptionalPrograms, OptionalPaths and OptionalHosts say the same of programs, of files and folders, and of hosts without a connection.
 	OptionalPrograms []string `json:"optional_programs,omitempty"`
+	OptionalPaths    []string `json:"optional_paths,omitempty"`
 	OptionalHosts    []string `json:"optional_hosts,omitempty"`
 	// Entry is the module to import ("shop.tasks") in Python, and the path of the file to
 	// load ("src/index.js") in JavaScript.
@@ -84,6 +85,8 @@ type Airflow struct {
 	File string `json:"file,omitempty"`
 	// Withheld names the environment variables that the project's Airflow has, and that Env lacks. Code that reads one fails.
 	Withheld []string `json:"withheld,omitempty"`
+	// Volumes lists the folders in which that Airflow has files that the archive lacks. A task that looks for them fails.
+	Volumes []string `json:"volumes,omitempty"`
 }
 
 // References returns the part of Env that refers to secrets or variables, which only a cluster has.

@@ -238,6 +238,8 @@ func (g *Group) showDryRun(ctx context.Context, client *windrow.Client, m *wire.
 	case windrow.IsNotFound(err):
 	case err != nil:
 		return err
+	case current.Digest == m.Digest && current.SDK != m.SDK:
+		what = fmt.Sprintf("%s would replace version %d, which has the same code but another SDK", m.Name, current.Version)
 	case current.Digest == m.Digest:
 		what = fmt.Sprintf("%s has the same code as version %d", m.Name, current.Version)
 	default:

@@ -342,3 +342,20 @@ func TestDAGCode_fitLeavesOutUnusedPackagesFirst(t *testing.T) {
 		t.Errorf("small packages are left out in vain: %s", note)
 	}
 }
+
+func TestMayBeCredential_tellsLoginsFromAddresses(t *testing.T) {
+	for value, want := range map[string]bool{"bob:hunter2": true, "redis:6379": false, "s3://bucket": false, "12:30:00": false} {
+		if got := mayBeCredential("TARGET", value); got != want {
+			t.Errorf("%s: got %t", value, got)
+		}
+	}
+}
+
+func TestDAGProject_guardsVolumesThatCanHaveFiles(t *testing.T) {
+	home := write(t, map[string]string{"scratch/.gitkeep": "", "ignored/a.csv": ""})
+	mounts := map[string]string{"/scratch": filepath.Join(home, "scratch"), "/ignored": filepath.Join(home, "ignored"), "/outside": "/srv/in"}
+	p := dagProject{home: home}
+	if got := strings.Join(p.noteVolumes(&airflowSetup{mounts: mounts}, func(string) {}), " "); got != "/ignored /outside" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -42,9 +42,9 @@ var (
 	serverVariable = regexp.MustCompile(`(?i)^(AIRFLOW__(API|CELERY|CORE|DAG_PROCESSOR|DATABASE|EMAIL|FAB|LOGGING|METRICS|SCHEDULER|SECRETS|SMTP|` +
 		`TRIGGERER|WEBSERVER)_.*|_AIRFLOW_.*|AIRFLOW_(CONFIG|HOME|UID|VERSION)|AWS_DEFAULT_REGION|HOME|PATH|PGSSLMODE|TMPDIR|.*_PROXY|.*_CA_BUNDLE)$`)
 	// credentialWord matches names that suggest a credential, and values that contain one, such as JSON or a connection string.
-	credentialWord = regexp.MustCompile(`(?i)auth|cert|conn|cookie|cred|dsn|hook|jwt|key|pass|private|psw|pw|salt|secret|sig|token|(^|_)(pat|pin|sas)(_|$)`)
-	// credentialValue matches a login in a URL, and a word that is too long to be anything but random.
-	credentialValue = regexp.MustCompile(`[:/][^/\s]*@|[A-Za-z0-9+=]{20}|[0-9a-fA-F-]{32}`)
+	credentialWord = regexp.MustCompile(`(?i)auth|cert|conn|cookie|cred|dsn|hook|jwt|key|login|pass|private|psw|pw|salt|secret|sig|token|(^|_)(pat|pin|sas)(_|$)`)
+	// credentialValue matches a login in a URL or as USER:PASSWORD, and a word that is too long to be anything but random.
+	credentialValue = regexp.MustCompile(`[:/][^/\s]*@|^[\w.@-]+:\d*[^\d/:\s][^/\s]*$|[A-Za-z0-9+=]{20}|[0-9a-fA-F-]{32}`)
 )
 
 // mayBeCredential reports whether the name or the value of a variable suggests a credential. It errs on the side of yes.

@@ -133,7 +133,7 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 		return nil, err
 	}
 	p.removeSetup(&setup)
-	p.noteVolumes(&setup, o.note)
+	volumes := p.noteVolumes(&setup, o.note)
 	version := cmp.Or(requiredAirflow(req), setup.version)
 	if chosen, ok := p.settings.Tool.Windrow.Env["AIRFLOW_VERSION"]; ok {
 		version = envText(chosen)
@@ -143,7 +143,7 @@ func (p *dagProject) contents(ctx context.Context, req requirements, places []st
 			req.add(line)
 		}
 	}
-	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home), Withheld: withheld}
+	layout := &source.Airflow{Folder: p.folder, Homes: p.homes(setup.home), Withheld: withheld, Volumes: volumes}
 	code := p.code()
 	noteProviderPins(req, o.note)
 	req = code.complete(code.thaw(req, o.note))
@@ -174,22 +174,30 @@ func (p *dagProject) removeSetup(setup *airflowSetup) {
 	})
 }
 
-// noteVolumes names the volumes whose files tasks will not find.
-func (p *dagProject) noteVolumes(setup *airflowSetup, note func(string)) {
+// noteVolumes names the volumes whose files tasks will not find. It returns those that can have files
+// from elsewhere, which are all except empty folders of the project.
+func (p *dagProject) noteVolumes(setup *airflowSetup, note func(string)) (withFiles []string) {
 	home := cmp.Or(setup.home, airflowHomes[0])
 	var missing []string
 	for _, place := range slices.Sorted(maps.Keys(setup.mounts)) {
 		name := strings.TrimPrefix(place, home+"/")
 		isUploaded := place == home || p.files[name] != "" || hasFolder(p.files, name)
 		isUsual := slices.Contains(airflowState, name) || slices.Contains(besideDAGs, name) && setup.mounts[place] == filepath.Join(p.home, name)
-		if !isUploaded && !isUsual {
-			missing = append(missing, place)
+		if isUploaded || isUsual {
+			continue
+		}
+		missing = append(missing, place)
+		from := setup.mounts[place]
+		isScratch := place == "/tmp" || strings.HasPrefix(from, p.home+string(filepath.Separator)) && len(glob(from, "[^.]*")) == 0
+		if !isScratch {
+			withFiles = append(withFiles, place)
 		}
 	}
 	if len(missing) > 0 {
 		note("tasks do not get these volumes of your Airflow: " + strings.Join(missing, ", ") +
 			". Move files that they read into the project, and keep results in a database or in S3")
 	}
+	return withFiles
 }
 
 // addImportPath adds the folders on PYTHONPATH at the places that they have in Airflow's container. They must be within top.

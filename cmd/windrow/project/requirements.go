@@ -93,7 +93,7 @@ func readPyproject(dir string) (p pyproject, err error) {
 
 // ownKeys lists the keys of [tool.windrow].
 var ownKeys = []string{"name", "entry", "include", "exclude", "requirements", "extras", "groups", "override", "env", "network", "connections",
-	"optional-packages", "optional-programs", "optional-hosts", "warm-up"}
+	"optional-packages", "optional-programs", "optional-paths", "optional-hosts", "warm-up"}
 
 // Names returns the module names in a folder's pyproject.toml: that of [tool.windrow], and that of the project in lower
 // case, with - for dots and spaces. Each can be empty. Build reports errors in the file.

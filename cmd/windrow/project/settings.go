@@ -20,6 +20,7 @@ type moduleSettings struct {
 	Network          any            `json:"network" toml:"network"` // a text, or a list of them
 	OptionalPackages []string       `json:"-" toml:"optional-packages"`
 	OptionalPrograms []string       `json:"-" toml:"optional-programs"`
+	OptionalPaths    []string       `json:"-" toml:"optional-paths"`
 	OptionalHosts    []string       `json:"optional-hosts" toml:"optional-hosts"`
 	Connections      []string       `json:"-" toml:"connections"`
 	WarmUp           string         `json:"-" toml:"warm-up"`
@@ -59,7 +60,7 @@ func addSettings(m *source.Manifest, dir string) error {
 		return fmt.Errorf(`%s: warm-up is %q, which does not name a function: write it as "module:function", such as "shop.tasks:warm_up"`, file, s.WarmUp)
 	}
 	m.Connections, m.WarmUp = s.Connections, s.WarmUp
-	m.OptionalPrograms, m.OptionalHosts = s.OptionalPrograms, s.OptionalHosts
+	m.OptionalPrograms, m.OptionalPaths, m.OptionalHosts = s.OptionalPrograms, s.OptionalPaths, s.OptionalHosts
 	hosts, isList := s.Network.([]any)
 	if !isList && s.Network != nil {
 		hosts = []any{s.Network}

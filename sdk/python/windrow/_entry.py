@@ -29,8 +29,9 @@ def load_celery(entry: str) -> Any:
 
 def load_dags(upload: str, layout: dict[str, Any], settings: dict[str, Any] | None = None) -> Any:
     """Imports DAG files, and returns the object that runs their attempts. ``layout`` is the type Airflow of the package runtime/source."""
-    from .airflow import _folder, _home, _withheld
+    from .airflow import _disk, _folder, _home, _withheld
 
+    _disk.volumes = layout.get("volumes", [])
     _withheld.watch(layout.get("withheld", []))
     home = _home.move(upload, layout["homes"]) if layout.get("homes") else upload
     folder = _folder.Folder(home, layout["folder"], layout.get("file", ""), settings)

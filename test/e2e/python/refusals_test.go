@@ -23,6 +23,8 @@ var carelessCases = []struct{ task, code, want string }{
 	{"bare", `os.symlink("a", "/tmp/b")`, "unavailable_package"},
 	{"bare", `multiprocessing.Lock()`, "command_not_found"},
 	{"bare", `socket.socket(type=socket.SOCK_DGRAM)`, "unavailable_package"},
+	{"bare", `socket.socket(socket.AF_UNIX)`, "unavailable_package"},
+	{"bare", `socket.socket(socket.AF_INET6)`, "unavailable_package"},
 	{"bare", `socket.create_server(("", 8000))`, "unavailable_package"},
 	{"bare", `socket.getaddrinfo("statsd", 8125, type=socket.SOCK_DGRAM)`, "unavailable_package"},
 	{"bare", `__import__("ctypes").CDLL("libmagic.so.1")`, "unavailable_package"},
@@ -38,6 +40,7 @@ var carelessCases = []struct{ task, code, want string }{
 	{"public", `socket.create_connection(("10.0.0.1", 80)).recv(1)`, "caught "},
 
 	// Names
+	{"public", `repr(socket.create_connection((CUSTOMER, 80)))[:14]`, "'<socket.socket'"},
 	{"public", `socket.gethostbyname(CUSTOMER)`, "'93.184.216.1'"},
 	{"public", `ipaddress.ip_address(socket.getaddrinfo(CUSTOMER, 443)[0][4][0]).is_private`, "False"},
 	{"public", `socket.gethostbyname("nothing.invalid")`, "caught gaierror"},

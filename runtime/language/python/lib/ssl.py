@@ -179,7 +179,7 @@ class SSLContext:
     ):
         if server_side:
             raise SSLError("a task cannot be a server")
-        if sys._getframe(1).f_code.co_name in _STARTTLS and not _windrow.is_secure(sock.fileno()):
+        if sys._getframe(1).f_code.co_qualname in _STARTTLS and not _windrow.is_secure(sock.fileno()):
             _refuse_unencrypted(server_hostname)
         return SSLSocket._wrap(sock, self, server_hostname)
 
@@ -204,7 +204,7 @@ def _is_complete(answer):
     return answer.endswith(b"\n") or not _ANSWER.startswith(answer[: len(_ANSWER)])
 
 
-_STARTTLS = ("starttls", "stls", "auth")
+_STARTTLS = ("SMTP.starttls", "IMAP4.starttls", "POP3.stls", "FTP_TLS.auth")
 """The methods of smtplib, imaplib, poplib and ftplib that encrypt a connection after its first data."""
 
 

@@ -30,13 +30,18 @@ failure: Fatal | None = None
 final_checks: list[Callable[[], None]] = []
 """Functions that can record a refusal at the end of an attempt."""
 
-optional: dict[str, list[str]] = {"host": [], "program": [], "package": []}
+optional: dict[str, list[str]] = {"host": [], "program": [], "package": [], "path": []}
 """What the project can do without, by kind. Using one of these raises an ordinary error."""
 
 warnings: list[str] = []
 """The refusals that the project's code has met during the upload."""
 
-_ERROR_TYPES = {"host": "no_connection", "program": "command_not_found", "package": "unavailable_package"}
+_ERROR_TYPES = {
+    "host": "no_connection",
+    "program": "command_not_found",
+    "package": "unavailable_package",
+    "path": "local_file",
+}
 
 _PROBES = (
     "ctypes.util",  # ldconfig and gcc
@@ -107,7 +112,7 @@ def stop_if_refused(*_: object) -> None:
 
 
 def report(kind: str, name: str, message: str) -> None:
-    """Stops a task that needs a missing host, program or part of a package.
+    """Stops a task that needs a missing host, program, path or part of a package.
 
     It returns if the code can do without it, and during the upload. The caller then raises an ordinary error.
     """
@@ -129,7 +134,14 @@ def refuse_part(package: str, error: Exception) -> NoReturn:
     raise error
 
 
+def is_in(path: str, *folders: str) -> bool:
+    """Reports whether an absolute path is one of the folders, or below one."""
+    return any(f"{path}/".startswith(f"{folder.rstrip('/')}/") for folder in folders)
+
+
 def _is_optional(kind: str, name: str) -> bool:
+    if kind == "path":
+        return is_in(name, *optional[kind])
     return any(name.endswith(entry[1:]) if entry.startswith("*") else name == entry for entry in optional[kind])
 
 
@@ -148,6 +160,8 @@ def _needs_program(caller: types.FrameType) -> bool:
     """Reports whether code looks for a program in order to run it. While they are imported, packages only list what exists."""
     if _traceback.package(caller.f_code.co_filename) is None:
         return True
+    if caller.f_globals.get("__name__", "").startswith("airflow.providers.standard."):
+        return False  # Windrow replaces the shell and the interpreters that its operators look for
     files = (frame.f_code.co_filename for frame, _ in traceback.walk_stack(caller))
     return in_attempt and not any(file.startswith("<frozen importlib") for file in files)
 

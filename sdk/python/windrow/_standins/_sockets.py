@@ -28,6 +28,7 @@ OWN_NAME = 'the host name in the sandbox is "windrow": if the result depends on 
 _LOOPBACK = "127.0.0.1"
 _PLACEHOLDERS = ipaddress.ip_network("198.18.0.0/15")
 _ONLY_TCP = "a task cannot use UDP, raw or Unix sockets: use TCP"
+_AF_UNIX = 1
 _HOST_NOT_FOUND = 1  # of h_errno
 
 _names: dict[str, str] = {}
@@ -43,13 +44,15 @@ def install() -> None:
     for method in (bind, connect, connect_ex, getpeername):
         setattr(socket.socket, method.__name__, method)
     socket.socket.__init__ = _checked_create  # type: ignore[method-assign]
+    vars(socket)["AF_UNIX"] = _AF_UNIX  # or code would catch an AttributeError before it is refused
 
 
 def _checked_create(self: socket.socket, family: int = -1, type: int = -1, proto: int = -1, fileno: Any = None) -> None:
     try:
         _create(self, family, type, proto, fileno)
     except OSError:
-        if type in (socket.SOCK_DGRAM, socket.SOCK_RAW) or family == socket.AF_UNIX:
+        kind = type & ~(socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
+        if kind in (socket.SOCK_DGRAM, socket.SOCK_RAW) or family == socket.AF_UNIX:
             _refusal.report("package", "socket", _ONLY_TCP)
         elif family == socket.AF_INET6 and _project_line():
             _refusal.report("package", "socket", "a task cannot create IPv6 sockets: connect by name")
@@ -75,7 +78,8 @@ def _project_line() -> str:
 
 def getpeername(self: socket.socket) -> Any:
     address = _socket.socket.getpeername(self)
-    if _project_line() and ipaddress.ip_address(address[0]) in _PLACEHOLDERS:
+    is_projects = _traceback.package(sys._getframe(1).f_code.co_filename) is None  # repr calls it, too
+    if is_projects and ipaddress.ip_address(address[0]) in _PLACEHOLDERS:
         problem = (
             "only the node knows the address that it has connected to: resolve the name, and connect to the result"
         )

@@ -36,6 +36,9 @@ _EVENTS = frozenset(
 )
 _HELPERS = ("genericpath", "posixpath", "pathlib", "os", "windrow")
 
+volumes: list[str] = []
+"""The folders in which the project's Airflow has files that the upload lacks."""
+
 _ti: Any = None
 _read: set[str] = set()
 _replaced: set[str] = set()
@@ -160,6 +163,7 @@ def _check(path: str, is_listed: bool = False, known: int | None = None) -> None
     if path in _replaced:
         return
     _read.add(path)
+    _check_volume(path)
     if not (entry := _entries(os.path.dirname(path)).get(os.path.basename(path))):
         return
     run, task, version = entry
@@ -173,9 +177,19 @@ def _check(path: str, is_listed: bool = False, known: int | None = None) -> None
         _refuse(path, "another run")
 
 
+def _check_volume(path: str, is_listed: bool = False) -> None:
+    """Fails a task that would conclude from an empty volume that there is no work."""
+    for volume in volumes:
+        if _refusal.is_in(path, volume) and (is_listed or not os.access(path, os.F_OK)):
+            _refusal.report(
+                "path", volume, f"tasks do not get the volume {volume}: keep its files in a database or in S3"
+            )
+
+
 def _matches(pattern: str) -> list[str]:
     """Returns the changed files that match the first part of a pattern with a wildcard."""
     folder, name = os.path.split(re.sub(r"([*?[][^/]*)/.*", r"\1", pattern))
+    _check_volume(folder, is_listed=True)
     return [os.path.join(folder, found) for found in fnmatch.filter(_entries(folder), name)]
 
 

@@ -11,7 +11,16 @@ from . import _refused
 
 _names: set[str] = set()
 
-_OF_ENVIRON = ("os", "collections.abc", "_collections_abc", __name__)
+_OF_ENVIRON = (
+    "os",
+    "posixpath",
+    "collections.abc",
+    "_collections_abc",
+    "decouple",
+    "environ.environ",
+    "environs",
+    __name__,
+)
 """The modules between os.environ and the code that reads it."""
 
 
@@ -20,9 +29,24 @@ class _Environ(os._Environ):  # type: ignore[type-arg]
         try:
             return super().__getitem__(name)
         except KeyError:
-            if name in _names and _is_read_by_user(_OF_ENVIRON):  # packages look for many that they do not need
-                check(name)
+            if sys._getframe(1).f_code.co_name != "pop":
+                _check_read(name)
             raise
+
+    def copy(self) -> dict[Any, Any]:
+        return _Copy(self)
+
+
+class _Copy(dict[str, str]):
+    def get(self, name: str, default: Any = None) -> Any:
+        if name not in self:
+            _check_read(name)
+        return super().get(name, default)
+
+
+def _check_read(name: str) -> None:
+    if name in _names and _is_read_by_user(_OF_ENVIRON):  # packages look for many that they do not need
+        check(name)
 
 
 def watch(names: list[str]) -> None:

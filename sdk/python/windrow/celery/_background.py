@@ -25,6 +25,9 @@ _TURN = 0.002  # seconds
 _own: weakref.WeakSet[threading.Thread] = weakref.WeakSet()
 """The threads that the project's code has created. Those of packages often run forever, for example to monitor a server."""
 
+_first_waits: dict[threading.Thread, Any] = {}
+"""The frame in which each of them was first seen waiting, after the task's function had returned."""
+
 
 @functools.cache
 def watch() -> None:
@@ -57,8 +60,9 @@ def finish() -> None:
         problem = (
             f"the daemon thread {thread.name} ends with the attempt, but is not done: join or stop it in task_postrun"
         )
-        if thread in _own:
-            _refusal.record(Fatal(problem, type="unfinished_thread"))
+        if thread in _own and "threading" not in _refusal.optional["package"]:
+            advice = 'If its work can be lost, add "threading" to optional-packages in [tool.windrow]'
+            _refusal.record(Fatal(f"{problem}. {advice}", type="unfinished_thread"))
         else:
             print(f"warning: {problem}", file=sys.stderr)
 
@@ -88,4 +92,8 @@ def _has_work(thread: threading.Thread, frame: Any, only_own: bool) -> bool:
         and isinstance(loop := frame.f_back.f_locals.get("self"), asyncio.BaseEventLoop)
     ):
         return bool(asyncio.all_tasks(loop))
-    return isinstance(thread, threading.Timer) or frame.f_code is not threading.Condition.wait.__code__
+    if isinstance(thread, threading.Timer) or frame.f_code is not threading.Condition.wait.__code__:
+        return True
+    # A thread that works in intervals must have one more turn, to send what the task has left for it.
+    has_interval = thread in _own and frame.f_locals["timeout"] is not None
+    return has_interval and _first_waits.setdefault(thread, frame) is frame

@@ -189,6 +189,7 @@ def _():
     orders = pd.read_csv(io.StringIO("day,shop,cents\n2026-07-01,a,2000000000\n2026-07-02,a,2000000000\n2026-07-02,b,1"), parse_dates=["day"])
     same(orders.merge(pd.DataFrame({"shop": ["a"]})).groupby("shop")["cents"].sum().to_dict(), {"a": 4_000_000_000})
     same(orders["day"].dt.tz_localize("Europe/Berlin")[0].isoformat(), "2026-07-01T00:00:00+02:00")
+    same(str(pd.cut(orders["cents"], 2, labels=False).dtype), "int64")
 
 
 @uses("pillow")
