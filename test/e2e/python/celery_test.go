@@ -36,6 +36,10 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	if err != nil || len(packages) == 0 {
 		t.Fatalf("no packages in %s: %v", cache, err)
 	}
+	site := filepath.Join(t.TempDir(), "site-packages") // the SDK tells packages from the project's code by this name
+	if err := os.Symlink(packages[0], site); err != nil {
+		t.Fatal(err)
+	}
 	native := filepath.Join(packageCache(t, "native"), "pydantic") // the upload has the compiled part for the sandbox
 	if _, err := os.Stat(native); err != nil {
 		pip := exec.CommandContext(t.Context(), "python3", "-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--target", native, "pydantic-core")
@@ -52,7 +56,7 @@ func checkCelery(t *testing.T, n *testnode.Node) {
 	} {
 		cmd := exec.CommandContext(t.Context(), "python3", c.args...)
 		cmd.Dir = c.dir
-		cmd.Env = append(pythonEnv(t, native+string(os.PathListSeparator)+packages[0]), "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")
+		cmd.Env = append(pythonEnv(t, native+string(os.PathListSeparator)+site), "WINDROW_SERVER="+n.URL(), "CELERY_LOADER=windrow.celery.Loader")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v: %v\n%s", c.args, err, out)
 		}
