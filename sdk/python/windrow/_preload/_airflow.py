@@ -26,9 +26,8 @@ def preload() -> None:
 
 def _sql_hook() -> None:
     """Imports PostgreSQL's hook, which SQL operators choose only when they run. MySQL's would replace MySQLdb for all tasks."""
-    from ..airflow._providers import ProvidersManager
-
-    if hook := ProvidersManager().hooks.get("postgres"):
+    providers = importlib.import_module("airflow.providers_manager").ProvidersManager()
+    if hook := providers.hooks.get("postgres"):
         importlib.import_module(hook.hook_class_name.rpartition(".")[0])
 
 
