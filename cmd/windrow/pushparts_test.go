@@ -109,6 +109,11 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 	server.Start()
 	inprocess.New(t, "--role", "worker", "--join", server.RaftAddr).UseScript(joinedModule).Start()
 	pack := archivesWithPackages(t)
+	// The first push to a cluster also stores the SDK, which later modules share.
+	earlier, _ := clientOf(t, server, "earlier")
+	if _, _, err := loader.PushArchive(t.Context(), earlier, "job", pack("x = 0"), nil, nil); err != nil {
+		t.Fatal(err)
+	}
 	push := func(namespace, name string, whole []byte, wantSent, wantStored int64) *wire.Module { // in packages
 		t.Helper()
 		c, sent := clientOf(t, server, namespace)

@@ -33,16 +33,17 @@ func TestRun_listsEverything(t *testing.T) {
 	if err := json.Unmarshal(text, &doc); err != nil {
 		t.Fatal(err)
 	}
-	found := map[string]bool{}
+	found := map[string]bool{}  // by name
+	listed := map[string]bool{} // by name and version, because some wheels come in two major versions
 	for _, c := range doc.Components {
 		name, version, _ := strings.Cut(strings.TrimPrefix(c.PURL, "pkg:"), "@")
-		if version == "" || found[name] {
+		if version == "" || listed[c.PURL] {
 			t.Errorf("%s has no version, or is listed twice", c.PURL)
 		}
 		if len(c.Licenses) != 1 || c.Licenses[0].Expression == "" || c.Licenses[0].Expression == "undefined" {
 			t.Errorf("%s has the licenses %q", c.PURL, c.Licenses)
 		}
-		found[name] = true
+		found[name], listed[c.PURL] = true, true
 	}
 	for _, part := range append(webImports(t), "golang/stdlib", "golang/mvdan.cc/sh/v3", "generic/python", "npm/pyodide", "generic/quickjs", "generic/zlib",
 		"pypi/numpy", "pypi/psycopg2", "pypi/pymysql", "npm/%40floating-ui/dom", "npm/%40dagrejs/graphlib") {
