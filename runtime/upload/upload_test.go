@@ -128,7 +128,8 @@ func TestReceiver_checksThePartsOfAnArchive(t *testing.T) {
 	}{"both a file and a folder": {write([]string{"a"}, []string{"a/b"}), 0}, "is larger than": {write([]string{"c"}), 1000}} {
 		r := &Receiver{Blobs: node{}, Host: node{}, Limits: module.Limits{ModuleBytes: c.limit}}
 		stored := owner{}
-		if _, err := r.Receive(t.Context(), Request{Namespace: "shop", Name: "etl", MediaType: wire.TypeGzip, Body: bytes.NewReader(c.archive), Owner: stored}); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
+		req := Request{Namespace: "shop", Name: "etl", MediaType: wire.TypeGzip, Body: bytes.NewReader(c.archive), Owner: stored}
+		if _, err := r.Receive(t.Context(), req); err == nil || !strings.Contains(err.Error(), want) || len(stored) > 0 {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // passwordHash is the output of "openssl passwd -5" for password.
-const passwordHash = "$5$windrow$6BwOoczjt.2zoSeg2pi0kozsWkk6FCGKPUwAbVoYNq/"
+const passwordHash = "$5$windrow$6BwOoczjt.2zoSeg2pi0kozsWkk6FCGKPUwAbVoYNq/" //nolint:gosec // of a server that only tests start
 
 // SSH starts an OpenSSH server with SFTP. Its user's home is Dir, which contains the key pairs "host", "ed25519" and "rsa".
 // The user can log in with the last two, or with the password.

@@ -147,8 +147,8 @@ func (s *session) hashBody(out *http.Request) (string, error) {
 	body, free, err := s.memory.ReadAll(out.Context(), s.namespace, out.Body, size)
 	context.AfterFunc(out.Context(), free)
 	switch {
-	case errors.Is(err, connect.ErrBusy):
-		return "", &httpproxy.Refusal{Status: http.StatusServiceUnavailable, Message: "connection " + s.name + ": " + err.Error(), Transient: true} // the SDKs try again
+	case errors.Is(err, connect.ErrBusy): // the SDKs try again
+		return "", &httpproxy.Refusal{Status: http.StatusServiceUnavailable, Message: "connection " + s.name + ": " + err.Error(), Transient: true}
 	case err != nil:
 		return "", fmt.Errorf("read the body: %w", err)
 	case len(body) > maxHashed:
