@@ -13,6 +13,7 @@ import (
 	"net/textproto"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/windrow-dev/windrow/queue/tracing"
@@ -48,10 +49,12 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 	}
 	_ = http.NewResponseController(w).EnableFullDuplex() // HTTP/1 supports it
 	t := &trip{Upstream: u, x: x, guest: r}
-	proxy := httputil.ReverseProxy{
+	var proxy httputil.ReverseProxy
+	proxy = httputil.ReverseProxy{
 		Rewrite:       keepRequest,
 		Transport:     t,
 		FlushInterval: -1, // pass on what arrives
+		BufferPool:    &copyBuffers,
 		ErrorLog:      slog.NewLogLogger(u.log.Handler(), slog.LevelDebug),
 		ModifyResponse: func(resp *http.Response) error {
 			w.Header()["Content-Type"] = nil // or the server guesses one if the system has sent none
@@ -60,6 +63,9 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 			}
 			if err := t.redact(resp); err != nil {
 				return err
+			}
+			if isBuffered(resp) {
+				proxy.FlushInterval = 0 // so the headers and the body wake the guest only once
 			}
 			if !t.ended.Load() && resp.StatusCode != http.StatusSwitchingProtocols {
 				closeAfter(resp.Header)
@@ -71,6 +77,24 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 	defer t.explainAbort(w) // the proxy panics if it cannot read the body
 	proxy.ServeHTTP(w, r)
 }
+
+var copyBuffers bufferPool
+
+// bufferPool implements httputil.BufferPool.
+type bufferPool struct{ pool sync.Pool }
+
+type copyBuffer = [32 << 10]byte
+
+// Get implements httputil.BufferPool.
+func (p *bufferPool) Get() []byte {
+	if b, ok := p.pool.Get().(*copyBuffer); ok {
+		return b[:]
+	}
+	return new(copyBuffer)[:]
+}
+
+// Put implements httputil.BufferPool.
+func (p *bufferPool) Put(b []byte) { p.pool.Put((*copyBuffer)(b)) }
 
 // keepRequest restores what a reverse proxy removes from a request.
 func keepRequest(p *httputil.ProxyRequest) {

@@ -47,6 +47,15 @@ func (t *trip) redact(resp *http.Response) error {
 	return nil
 }
 
+// isBuffered reports whether redact has read the whole body.
+func isBuffered(resp *http.Response) bool {
+	body, ok := resp.Body.(*responseBody)
+	if ok {
+		_, ok = body.Reader.(*bytes.Reader)
+	}
+	return ok
+}
+
 // responseBody is the body of a response as the guest receives it.
 type responseBody struct {
 	io.Reader

@@ -21,8 +21,8 @@ const (
 	loginKeptFor = time.Hour
 	// maxCached limits the connections of a namespace whose logins are kept. Each one can hold long secrets.
 	maxCached = 256
-	// idlePerHost is the number of unused connections that are kept for each host.
-	idlePerHost = 10
+	// idlePerHost is the number of unused connections that are kept for each host. Waiting attempts end in waves.
+	idlePerHost = 100
 	// continueWithin is how long the host waits for a system's permission to send a body
 	// (Expect: 100-continue). Some systems do not know this header.
 	continueWithin = time.Second
