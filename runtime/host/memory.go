@@ -35,10 +35,20 @@ func (l *loop) mayBegin(more int64, keep *child) bool {
 			young++
 		}
 	}
-	if working >= l.concurrency || young >= runtime.NumCPU() {
+	if working >= l.concurrency || young >= maxYoung(int(l.h.waiting.Load())) {
 		return false
 	}
 	return l.fits(more, keep) || working == 0
+}
+
+// maxYoung returns how many attempts can be in their first turn, while the given number of others wait. If many do, new
+// ones will probably wait soon, too. The loop only notices that at its next tick, so each core needs a second attempt.
+func maxYoung(waiting int) int {
+	cores := runtime.NumCPU()
+	if waiting >= 4*cores {
+		return 2 * cores
+	}
+	return cores
 }
 
 // fits reports whether the given amount of memory is available, in bytes. It

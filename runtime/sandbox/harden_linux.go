@@ -7,6 +7,7 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"github.com/landlock-lsm/go-landlock/landlock"
 	llsys "github.com/landlock-lsm/go-landlock/landlock/syscall"
@@ -139,7 +140,13 @@ const niceness = 10
 // yieldCPU lowers the priority of all threads, including future ones. A run
 // child calls it after loading. Loading takes only a few milliseconds and
 // should not wait for busy guests.
+//
+// With the policy SCHED_BATCH, a thread that wakes up lets the running one finish its time slice. Otherwise hundreds of
+// sandboxes that wait for responses would keep interrupting each other, and each would find the processor's caches cold.
 func yieldCPU() error {
+	var priority int32 // struct sched_param
+	// This only saves time, so a system that forbids it loses no protection.
+	_, _, _ = syscall.AllThreadsSyscall(unix.SYS_SCHED_SETSCHEDULER, 0, unix.SCHED_BATCH, uintptr(unsafe.Pointer(&priority)))
 	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_SETPRIORITY, unix.PRIO_PROCESS, 0, niceness); errno != 0 {
 		return errno
 	}
