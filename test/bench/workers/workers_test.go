@@ -26,7 +26,7 @@ var (
 
 const (
 	slots    = 4 // of each worker
-	taskTime = time.Second
+	taskTime = 2 * time.Second
 	window   = 20 * time.Second // of each measurement
 )
 
@@ -42,23 +42,26 @@ func TestWorkers(t *testing.T) {
 	c := testnode.Of(t, newNode(), newNode(), newNode())
 	c.Found("--role", "server")
 	testnode.Push(t, c.Client(), guests.Sleep)
-	leader := c.Leader()
 
 	fmt.Println("| Workers | Idle: CPU | Memory | Open files | Busy: tasks per second | CPU | Memory |")
 	for _, count := range []int{1, *countFlag / 4, *countFlag / 2, *countFlag} {
 		for len(c.Workers) < count {
-			c.Join(newNode("--concurrency", strconv.Itoa(slots)))
+			worker := newNode("--concurrency", strconv.Itoa(slots))
+			worker.Wrap = []string{"nice", "-n", "9"} // real workers do not take the processors of the servers
+			c.Join(worker)
 		}
-		runTasks(t, c, 2*slots*count) // starts the sandboxes
+		// Hundreds of sandboxes start here at once, which can starve the servers until they hold an election.
+		runTasks(t, c, 3*slots*count)
+		leader := c.Leader()
 		idleCPU, _ := measure(leader, func() { <-time.After(window) })
 		fmt.Printf("| %d | %.1f %% | %d MiB | %d ", count, idleCPU, leader.Memory("RssAnon")>>20, leader.OpenFiles())
 
 		tasks := count * slots * int(window/taskTime)
 		busyCPU, took := measure(leader, func() { runTasks(t, c, tasks) })
 		fmt.Printf("| %.0f | %.1f %% | %d MiB |\n", float64(tasks)/took.Seconds(), busyCPU, leader.Memory("RssAnon")>>20)
-	}
-	if c.Leader() != leader {
-		t.Error("the leader has changed, so the figures are wrong")
+		if c.Leader() != leader {
+			t.Error("the leader has changed, so these figures are wrong")
+		}
 	}
 }
 
