@@ -77,6 +77,12 @@ func checkChild(t *testing.T, pid int, layers []string) {
 			t.Errorf("a thread has nice %d, %v", 20-nice, err)
 		}
 	}
+	if ours, theirs := sessionOf(t, os.Getpid()), sessionOf(t, pid); ours != theirs {
+		t.Errorf("it has session %d instead of %d, so its nice value may have no effect", theirs, ours)
+	}
+	if group, err := unix.Getpgid(pid); err != nil || group != pid {
+		t.Errorf("it is in process group %d, which Ctrl-C may reach: %v", group, err)
+	}
 	uid := status(t, pid, "Uid")
 	if own := slices.Contains(layers, layerUser); own == (uid[0] == status(t, os.Getpid(), "Uid")[0]) {
 		t.Errorf("runs as %v", uid)
@@ -104,6 +110,15 @@ func checkChild(t *testing.T, pid int, layers []string) {
 	if env, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)); err == nil && string(env) != strings.Join(childEnv, "\x00")+"\x00" {
 		t.Errorf("environment %q", env)
 	}
+}
+
+func sessionOf(t *testing.T, pid int) int {
+	t.Helper()
+	session, err := unix.Getsid(pid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return session
 }
 
 func TestLayers(t *testing.T) {

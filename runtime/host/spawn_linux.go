@@ -75,10 +75,13 @@ func userOf(run int, compile bool) int {
 	return run
 }
 
-// attributes returns the attributes of every child: its own session, which no
+// attributes returns the attributes of every child: its own process group, which no
 // terminal signal reaches, and death with its parent.
+//
+// The child stays in the node's session. Linux can give each session an equal share of the processors,
+// whatever its nice value (see "autogroup" in sched(7)), and a hundred busy sandboxes would then starve the node.
 func attributes() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
+	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
 func inNamespaces(uid, gid, inner int) *syscall.SysProcAttr {

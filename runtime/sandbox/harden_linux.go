@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strconv"
@@ -93,7 +94,7 @@ func always(end int) []layer {
 		{LayerParentDeath, func() error {
 			return unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)
 		}},
-		{LayerDescriptors, func() error { return closeFrom(end) }},
+		{LayerDescriptors, func() error { return errors.Join(closeFrom(end), leaveTerminal()) }},
 	}
 }
 
@@ -168,6 +169,15 @@ func closeInherited(fd int) {
 	if err == nil && flags&unix.FD_CLOEXEC == 0 {
 		_ = unix.Close(fd)
 	}
+}
+
+// leaveTerminal gives up the controlling terminal of the node's session, so that the process cannot type commands into it.
+func leaveTerminal() error {
+	fd, err := unix.Open("/dev/tty", unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil //nolint:nilerr // it has none that it can reach
+	}
+	return errors.Join(unix.IoctlSetInt(fd, unix.TIOCNOTTY, 0), unix.Close(fd))
 }
 
 // maxDescriptors suffices for the pipes, the poller and one file.

@@ -50,8 +50,7 @@ func TestWorkers(t *testing.T) {
 			worker.Wrap = []string{"nice", "-n", "9"} // real workers do not take the processors of the servers
 			c.Join(worker)
 		}
-		// Hundreds of sandboxes start here at once, which can starve the servers until they hold an election.
-		runTasks(t, c, 3*slots*count)
+		runTasks(t, c, 2*slots*count) // starts the sandboxes
 		leader := c.Leader()
 		idleCPU, _ := measure(leader, func() { <-time.After(window) })
 		fmt.Printf("| %d | %.1f %% | %d MiB | %d ", count, idleCPU, leader.Memory("RssAnon")>>20, leader.OpenFiles())
