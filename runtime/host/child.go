@@ -58,6 +58,7 @@ type child struct {
 	beganAt    int64
 	cpuThen    int64 // approximate processor time of the process at beganAt, in nanoseconds
 	waitsSince int64 // since when each tick has seen the attempt wait; 0 if the last one has not
+	wokeAt     int64 // when an attempt last stopped waiting
 	measured   int64 // time of the last check of resident
 	lagging    int64 // since when the answers of finished attempts are overdue; 0 if they are not
 	// answering reports whether a large answer is being read or waits for

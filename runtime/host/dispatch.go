@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
@@ -84,6 +85,9 @@ func (l *loop) dispatch(m *module, yield bool) {
 		l.compile(m)
 		return
 	}
+	if l.fillsCores(m) {
+		return
+	}
 	for len(m.waiting) > 0 {
 		c := l.pick(m, yield)
 		if c == nil {
@@ -99,6 +103,26 @@ func (l *loop) dispatch(m *module, yield bool) {
 	if len(m.waiting) > 0 {
 		l.maybeStart(m, yield)
 	}
+}
+
+// fillsCores reports whether the attempts of m mostly wait and end in quick succession, but need all cores between their waits.
+// More of them would only interrupt each other, and need more children. Attempts that compute for long do not count,
+// because short ones must not wait for them.
+func (l *loop) fillsCores(m *module) bool {
+	if m.mean < int64(longAttempt) || m.mean > int64(len(m.children))*int64(2*turn) {
+		return false
+	}
+	computing, waiting := m.starting, 0
+	for _, c := range m.children {
+		switch {
+		case len(c.sent) == 0:
+		case c.waitsSince != 0:
+			waiting++
+		case l.now-max(c.beganAt, c.wokeAt) < int64(longAttempt):
+			computing++
+		}
+	}
+	return waiting > computing && computing >= 3*runtime.NumCPU()
 }
 
 // pick chooses the child for the next jobs of m. It returns nil if none can

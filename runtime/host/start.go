@@ -39,7 +39,8 @@ func (l *loop) maybeStart(m *module, yield bool) {
 		return
 	}
 	if c := m.idleInterpreter(); c != nil {
-		if l.mayBegin(m.expected(m.waiting[0])-c.reserve(), c) {
+		// Each call raises the limit of one more child, so the recursion ends.
+		if c.memory < need && l.mayBegin(m.expected(m.waiting[0])-c.reserve(), c) {
 			c.memory = m.memory
 			l.dispatch(m, yield)
 		}

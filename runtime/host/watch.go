@@ -27,7 +27,9 @@ const (
 	// maxGrowth is the memory in bytes that an idle child can use in addition to what
 	// it used after it had loaded its module.
 	maxGrowth = 72 << 20
-	// measureWaiting is the interval for measuring the memory of a child whose attempt waits. There can be hundreds of them.
+	// measureComputing is the interval for measuring the memory of a child whose attempt computes.
+	measureComputing = 15 * time.Millisecond
+	// measureWaiting is that interval while the attempt waits. There can be hundreds of them.
 	measureWaiting = 250 * time.Millisecond
 	// lookEvery is the minimum interval between two checks of an idle child's
 	// memory, in nanoseconds.
@@ -76,6 +78,9 @@ func (l *loop) saturated(working int) bool {
 // that attempt, and its memory.
 func (l *loop) look(c *child) {
 	begun, at := c.page.Begun()
+	if c.waitsSince != 0 {
+		c.wokeAt = l.now // or later
+	}
 	if !c.page.Waiting() || begun != c.began || begun < c.first {
 		c.waitsSince = 0
 	} else if c.waitsSince == 0 {
@@ -137,7 +142,7 @@ func (l *loop) lookAtHead(c *child, j *job) {
 	if c.live > 1 {
 		l.requeue(c.m, l.recall(c))
 	}
-	if c.waitsSince != 0 && l.now-c.measured < int64(measureWaiting) {
+	if age := time.Duration(l.now - c.measured); age < measureComputing || c.waitsSince != 0 && age < measureWaiting {
 		return
 	}
 	c.resident, c.measured = c.memoryUse(), l.now
