@@ -133,10 +133,12 @@ func layerChild(call string, skip []string) int {
 			say("call", f.call() == nil)
 		}
 	}
-	if call == "all" {
-		escapes()
+	if call == "terminal" {
+		_, err := unix.Open("/dev/tty", unix.O_RDWR, 0)
+		say("call", err == nil)
 	}
 	if call == "all" {
+		escapes()
 		_, _, _, _, err := unix.Recvmsg(frame.FDPassed, make([]byte, 1), nil, unix.MSG_DONTWAIT)
 		say("receive", !errors.Is(err, unix.EPERM))
 		_, _, _, _, err = unix.Recvmsg(0, make([]byte, 1), nil, unix.MSG_DONTWAIT)
@@ -231,6 +233,24 @@ func TestEachLayer(t *testing.T) {
 		}
 		if out := runLayerChild(t, f.layer, all...); !strings.Contains(out, "call true") || !strings.Contains(out, "held \n") {
 			t.Errorf("%s off: the call did not succeed\n%s", f.layer, out)
+		}
+	}
+}
+
+func TestDescriptors_includeTheTerminal(t *testing.T) {
+	if _, err := exec.LookPath("script"); err != nil {
+		t.Skip("needs script from util-linux")
+	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for skip, want := range map[string]string{"": "call false", LayerDescriptors: "call true"} {
+		// The shell stays the leader of the session, because it has a second command.
+		command := fmt.Sprintf("GOMAXPROCS=2 %q layer-child terminal %s %s %s; true", self, LayerLandlock, LayerSeccomp, skip)
+		out, err := exec.CommandContext(t.Context(), "script", "--quiet", "--command", command, os.DevNull).CombinedOutput()
+		if err != nil || !strings.Contains(string(out), want) {
+			t.Errorf("without %q: %v, want %q in\n%s", skip, err, want, out)
 		}
 	}
 }
