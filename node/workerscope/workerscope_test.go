@@ -281,7 +281,9 @@ func TestWorker_loadsAndStoresTheLargeValuesOfItsTasks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	task, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "m.copy", Input: []byte(large)})
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // the task waits forever if the worker cannot join
+	defer cancel()
+	task, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "m.copy", Input: []byte(large)})
 	if err != nil || string(task.Result) != "[true,"+large+"]" {
 		t.Errorf("%.300v, %v", task, err)
 	}
