@@ -249,7 +249,8 @@ func (c *compiler) buildImage(b *imageBuild) error {
 // withChild starts a sandbox for a language runtime, and ends it after the
 // function has returned.
 func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
-	ctx, cancel := context.WithTimeoutCause(c.ctx, b.within, errImportTime)
+	// The child's own deadline comes first, because only its log tells whether the import or preloading took too long.
+	ctx, cancel := context.WithTimeoutCause(c.ctx, b.within+b.within/10, errImportTime)
 	defer cancel()
 	p, err := c.h.spawner.start(&spec{args: c.h.cfg.SandboxArgs, module: filepath.Join(b.code, frame.ModuleFile), dir: b.code})
 	if err != nil {

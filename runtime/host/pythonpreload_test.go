@@ -28,6 +28,12 @@ func TestPythonWarmUp_runsOnceAtTheUpload(t *testing.T) {
 		"job.py":    "from windrow import task\ncalls = []\n@task\ndef count(): return len(calls)\n",
 		"warm.py":   "import job\ndef up(): job.calls.append(1)\nasync def later(): up()\ndef fails(): 1 / 0\n",
 		"broken.py": "import nowhere\n",
+		"catches.py": `import contextlib, socket, windrow
+def secret():
+    with contextlib.suppress(Exception): windrow.secret("key")
+def connect():
+    with contextlib.suppress(Exception): socket.create_connection(("example.com", 80))
+`,
 	}
 	for _, name := range []string{"warm:up", "warm:later"} {
 		m := pythonModule(t, name, files)
@@ -38,15 +44,40 @@ func TestPythonWarmUp_runsOnceAtTheUpload(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		"warm:fails": "ZeroDivisionError",
-		"warm:down":  "cannot find the warm-up function warm:down",
-		"cold:up":    "cannot find the warm-up function cold:up",
-		"warm:job":   "is not a function",
-		"broken:up":  `File "broken.py", line 1`,
+		"warm:fails":      "ZeroDivisionError",
+		"warm:down":       "cannot find the warm-up function warm:down",
+		"cold:up":         "cannot find the warm-up function cold:up",
+		"catches:secret":  "tried to use the cluster",
+		"catches:connect": "tried to connect",
+		"warm:job":        "is not a function",
+		"broken:up":       `File "broken.py", line 1`,
 	} {
 		if err := h.Compile(t.Context(), pythonModule(t, name, files)); !IsModuleFault(err) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
 		}
+	}
+}
+
+func TestPythonWarmUp_leavesRandomNumbersAndLocksUsable(t *testing.T) {
+	h := newLanguageHost(t)
+	m := pythonModule(t, "job:up", map[string]string{"job.py": `import asyncio, random
+from windrow import task
+lock = asyncio.Lock()
+async def hold():
+    async with lock: await asyncio.sleep(0)
+async def up():
+    state = random.getstate()
+    random.seed(1)
+    random.setstate(state)
+    await asyncio.gather(hold(), hold())
+@task
+async def draw():
+    await asyncio.gather(hold(), hold())
+    return random.random()
+`})
+	first, second := run(t, h, call(m, "draw", `{}`)), run(t, h, call(m, "draw", `{}`))
+	if !first.OK || string(first.Result) == string(second.Result) {
+		t.Errorf("got %s and %s: %+v", first.Result, second.Result, first.Error)
 	}
 }
 

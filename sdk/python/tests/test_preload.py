@@ -78,6 +78,18 @@ class Project(Comparison):
         own = "calls = []\ndef markdown(text, extensions): calls.append(text)"
         self.check("import markdown\ndef task(): return markdown.calls", {"markdown.py": own})
 
+    def test_the_search_path_can_have_other_values_than_text(self):
+        self.check("import pathlib, sys\nsys.path.append(pathlib.Path())\ndef task(): pass")
+
+    @needs("requests")
+    def test_a_wrapper_of_requests_is_not_called(self):
+        self.check("""
+            import requests
+            calls = []
+            requests.get = lambda url, **_: calls.append(url)
+            def task(): return calls
+            """)
+
 
 @needs("django")
 class Django(Comparison):
@@ -104,6 +116,14 @@ class Django(Comparison):
             set_up(LANGUAGES=[("fr", "Français"), ("de", "Deutsch")])
             translation.activate("fr")
             def task(): return translation.gettext("Yes")
+            """)
+
+    def test_a_task_can_choose_the_defaults(self):
+        self.check("""
+            set_up()
+            def task():
+                settings.TIME_ZONE, settings.LANGUAGE_CODE = "Asia/Tokyo", "de"
+                return str(django.utils.timezone.get_default_timezone()), translation.gettext("Yes")
             """)
 
     def test_a_task_can_replace_a_template(self):
@@ -187,6 +207,49 @@ class SQLAlchemy(Comparison):
         files = {"sqlalchemy_utils/__init__.py": "", "sqlalchemy_utils/aggregates.py": aggregates}
         self.assertEqual(self.result("preloaded", job, files), "True")
         self.check(job + "aggregates.aggregated_attrs[Order] = []", files)
+
+    models = """
+            import os
+            from sqlalchemy import JSON, Column, ForeignKey, Integer, event, orm
+            from sqlalchemy.ext.declarative import declarative_base
+
+            class Order(declarative_base()):
+                __tablename__ = "orders"
+                id = Column(Integer, primary_key=True)
+                parent = Column(ForeignKey("orders.id"))
+                notes = Column(JSON)
+            """
+
+    def test_a_task_can_listen_to_the_configuration(self):
+        job = """
+            def task():
+                from sqlalchemy.ext.mutable import MutableDict
+                MutableDict.associate_with(JSON)
+                ends = []
+                event.listen(orm.Mapper, "after_configured", lambda: ends.append(1))
+                return type(Order(notes={}).notes), ends
+            """
+        self.check(self.models + job)
+
+    def test_functions_of_the_project_run_in_the_task(self):
+        for use in (
+            'event.listen(orm.Mapper, "mapper_configured", note)',
+            "Order.parts = orm.relationship(Order, primaryjoin=note)",
+            'Order.parts = orm.relationship(Order, backref=orm.backref("whole", remote_side=Order.id, order_by=note))',
+        ):
+            job = f"""
+            seen = []
+            def note(*_):
+                seen.append("IN_TASK" in os.environ)
+                return Order.id == Order.parent
+            {use}
+            def task():
+                os.environ["IN_TASK"] = "1"
+                Order()
+                return seen
+            """
+            with self.subTest(use):
+                self.check(self.models + job)
 
     def test_a_task_can_add_a_concrete_class(self):
         self.check("""

@@ -81,6 +81,8 @@ def load() -> int:
             _runner = _entry.load_dags(os.path.dirname(_SOURCE), source["airflow"], settings)
         else:
             _load(source["entry"])
+        if any(task.is_async for task in tasks.values()):
+            _prepare_loop()  # before the warm-up, because locks belong to the loop that first waits for them
         if source.get("warm_up"):
             _preload.call_warm_up(source["warm_up"])
         _sentry.finish()
@@ -90,8 +92,6 @@ def load() -> int:
         for task in tasks.values():
             task.capabilities += [f"connection:{name}" for name in _sentry.hosts]
             task.signature  # noqa: B018 prepares the conversion of its arguments
-        if any(task.is_async for task in tasks.values()):
-            _prepare_loop()
         if not is_cold and not _preload.run():
             return 1
     except BaseException as e:

@@ -14,9 +14,11 @@ import random
 import re
 import warnings
 
+from .._checks import _connects
 from .._errors import DefinitionError
-from .._sandbox import _packages, _run
-from . import _airflow, _django, _jinja, _libraries, _project
+from .._sandbox import _packages, _renew, _run
+from .._tasks import _host
+from . import _airflow, _django, _jinja, _libraries, _project, _sqlalchemy
 
 _NOTICE = "windrow: preloading"
 """If the log of a failed upload has this line, the host imports the module again, without preloading."""
@@ -36,9 +38,17 @@ def call_warm_up(name: str) -> None:
         ) from None
     if not callable(function):
         raise DefinitionError(f"the warm-up {name} is not a function: correct warm-up in pyproject.toml")
-    result = function()
-    if inspect.iscoroutine(result):
-        _run.wait(result)
+    calls_before = _host.early_calls
+    with _connects.unreported() as connects, _renew.watching_numpy():
+        result = function()
+        if inspect.iscoroutine(result):
+            _run.wait(result)
+    if connects or _host.early_calls > calls_before:
+        tried = "to connect" if connects else "to use the cluster, for example for a secret"
+        raise DefinitionError(
+            f"the warm-up function {name} tried {tried}, and caught the error. Only tasks can do that, "
+            "and all of them would keep what it did instead: leave that call out of the warm-up"
+        )
 
 
 def run() -> bool:
@@ -52,6 +62,7 @@ def run() -> bool:
             _airflow.preload()
             _django.preload()
             _jinja.preload()
+            _sqlalchemy.preload()
             _libraries.preload()
             _packages.store_own_bytecode()
         return True

@@ -30,6 +30,25 @@ def preload() -> None:
     apps = getattr(sys.modules.get("django.apps"), "apps", None)
     if not getattr(apps, "ready", False):
         return
+    with _leaving_defaults_open():
+        _fill_caches()
+
+
+@contextlib.contextmanager
+def _leaving_defaults_open() -> Iterator[None]:
+    """Forgets the settings that Django reads at their first use, because a task can change them before that."""
+    from django.utils import formats, timezone
+    from django.utils.translation import trans_real
+
+    language, known_formats = trans_real._default, dict(formats._format_cache)
+    has_zone = timezone.get_default_timezone.cache_info().currsize
+    yield
+    trans_real._default, formats._format_cache = language, known_formats
+    if not has_zone:
+        timezone.get_default_timezone.cache_clear()
+
+
+def _fill_caches() -> None:
     from django.template import engines
 
     with contextlib.suppress(Exception):  # an engine's package can be missing if only the web server needs it

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import encodings.utf_8
-import gc
 import importlib
 import io
 import logging
@@ -18,7 +17,6 @@ _ROUNDS = 20  # after which the interpreter has adapted the code
 
 def preload() -> None:
     """Runs the parts of a connect, a request or a conversion that need no server."""
-    _sqlalchemy()
     for name, prepare, rounds in (
         ("psycopg2", _psycopg2, _ROUNDS),
         ("psycopg", _psycopg, _ROUNDS),
@@ -32,33 +30,6 @@ def preload() -> None:
             with contextlib.suppress(Exception):  # another version can differ
                 for _ in range(rounds):
                     prepare(sys.modules[name])
-
-
-def _sqlalchemy() -> None:
-    """Configures the mappers. It raises an exception if a relationship names a model that only a task imports. The mappers
-    remember that failure, so it must not be suppressed.
-    """
-    orm: Any = sys.modules.get("sqlalchemy.orm")
-    if not hasattr(orm, "configure_mappers"):
-        return
-    mappers = [thing for thing in gc.get_objects() if issubclass(type(thing), orm.Mapper)]
-    if not any(map(_needs_all_models, mappers)):
-        orm.configure_mappers()
-
-
-def _needs_all_models(mapper: Any) -> bool:
-    """Reports whether a mapper has hooks that assume that all models exist. AbstractConcreteBase, for example, would omit the
-    tables of those that a task imports.
-    """
-    has_method = hasattr(mapper.class_, "__declare_first__") or hasattr(mapper.class_, "__declare_last__")
-    hooks = len(mapper.dispatch.before_configured) + len(mapper.dispatch.after_configured)
-    return has_method or hooks > _idle_hooks()
-
-
-def _idle_hooks() -> int:
-    """Counts the hooks that do nothing. SQLAlchemy-Utils registers one at its import, even if no model has an aggregate."""
-    aggregates: Any = sys.modules.get("sqlalchemy_utils.aggregates")
-    return 0 if getattr(aggregates, "aggregated_attrs", True) else 1
 
 
 def _database_url(sqlalchemy: Any) -> None:
@@ -112,7 +83,8 @@ class _Socket:
 
 def _requests(requests: Any) -> None:
     urllib3, connection = sys.modules["urllib3"], sys.modules["urllib3.connection"].HTTPConnection
-    steps = (requests.Session.request, requests.Session.send, requests.adapters.HTTPAdapter.send)
+    shortcuts = (requests.get, requests.post, requests.api.request)
+    steps = (*shortcuts, requests.Session.request, requests.Session.send, requests.adapters.HTTPAdapter.send)
     below = (urllib3.HTTPConnectionPool.urlopen, connection.__base__.putrequest, connection.__base__.getresponse)
     if not all(_project.is_from(step, ("requests", "urllib3", "http")) for step in (*steps, *below)):
         return  # Sentry and others wrap them, and would record these requests

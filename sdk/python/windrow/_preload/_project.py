@@ -7,7 +7,9 @@ from __future__ import annotations
 import contextlib
 import importlib.abc
 import importlib.machinery
+import inspect
 import sys
+import types
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -41,6 +43,16 @@ def refusing_imports() -> Iterator[None]:
         sys.meta_path.remove(finder)
 
 
+def defines(function: object) -> bool:
+    """Reports whether a value is a function of the project, or wraps one."""
+    if type(function) is not types.FunctionType:
+        return False
+    candidates = (function, *inspect.getclosurevars(function).nonlocals.values())
+    return any(type(each) is types.FunctionType and owns(each.__code__.co_filename) for each in candidates)
+
+
 def is_from(function: Callable[..., Any], packages: tuple[str, ...]) -> bool:
     """Reports whether a function's code is in one of the packages. Unlike ``__module__``, that is not copied by functools.wraps."""
+    if type(function) not in (types.FunctionType, types.MethodType):
+        return False  # a proxy of wrapt has the attributes of the original
     return getattr(function, "__globals__", {}).get("__name__", "").partition(".")[0] in packages

@@ -119,7 +119,7 @@ def compile_all(names: Iterable[str]) -> None:
 def store_own_bytecode() -> None:
     """Compiles the files that the import has left out. That includes packages if they were too few for an image of their own."""
     has_image = any(file.startswith(FOLDER) for file in _codes)
-    folders = [folder for folder in sys.path if folder.startswith("/") and _is_own(folder)]
+    folders = [folder for folder in sys.path if isinstance(folder, str) and folder.startswith("/") and _is_own(folder)]
     used = _imported()
     used |= set(filter(_is_current, _codes.keys() - used))
     _store_bytecode(folders if has_image else [*folders, FOLDER], used, _MAX_OWN_SOURCE)

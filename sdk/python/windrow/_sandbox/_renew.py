@@ -7,38 +7,57 @@ the same random numbers. Generators with a seed from the user keep it.
 from __future__ import annotations
 
 import _random
+import contextlib
 import gc
 import logging
 import os
 import random
 import sys
+import types
 import uuid
+from collections.abc import Iterator
 from typing import Any
 
 _generators: list[random.Random] = []  # those to renew in each attempt
 _numpy: list[Any] = []
 _seeded: set[int] = set()  # ids of those with a seed from the user
 
-_seed, _setstate = random.Random.seed, random.Random.setstate
-_global_seed: list[Any] = []  # random.seed, while the user's module is imported
+_seed, _getstate, _setstate = random.Random.seed, random.Random.getstate, random.Random.setstate
+_replaced: list[tuple[object, str, object]] = []  # the original attributes, while the user's module is imported
 
 
 def watch() -> None:
     """Records which generators the user's module seeds, until the next call of find."""
+    unseeded: set[int] = set()  # hashes of states: restoring one undoes a temporary seed
 
     def seed(self: random.Random, a: Any = None, version: int = 2) -> None:
         _seed(self, a, version)
         (_seeded.discard if a is None else _seeded.add)(id(self))
 
+    def getstate(self: random.Random) -> Any:
+        state = _getstate(self)
+        if id(self) not in _seeded:
+            unseeded.add(hash(state))
+        return state
+
     def setstate(self: random.Random, state: Any) -> None:
         _setstate(self, state)
-        _seeded.add(id(self))
+        (_seeded.discard if hash(_getstate(self)) in unseeded else _seeded.add)(id(self))
 
-    def global_seed(a: Any = None, version: int = 2) -> None:
-        seed(random._inst, a, version)
+    for method in (seed, getstate, setstate):
+        for owner, replacement in ((random.Random, method), (random, types.MethodType(method, random._inst))):
+            _replaced.append((owner, method.__name__, getattr(owner, method.__name__)))
+            setattr(owner, method.__name__, replacement)
 
-    _global_seed.append(random.seed)
-    random.Random.seed, random.Random.setstate, random.seed = seed, setstate, global_seed  # type: ignore[method-assign]
+
+@contextlib.contextmanager
+def watching_numpy() -> Iterator[None]:
+    """Keeps the generator of numpy.random unseeded if the block seeds it and then restores its state."""
+    numpy: Any = sys.modules.get("numpy.random")
+    before = numpy.get_state(legacy=False) if numpy and _is_random(numpy.mtrand._rand) else None
+    yield
+    if before and not _is_random(numpy.mtrand._rand) and repr(numpy.get_state(legacy=False)) == repr(before):
+        numpy.set_bit_generator(numpy.MT19937())
 
 
 def find() -> None:
@@ -51,9 +70,8 @@ def find() -> None:
 
 
 def _find() -> None:
-    if _global_seed:
-        random.Random.seed, random.Random.setstate = _seed, _setstate  # type: ignore[method-assign]
-        random.seed = _global_seed.pop()
+    while _replaced:
+        setattr(*_replaced.pop())
     numpy = sys.modules.get("numpy.random")
     kinds = tuple(getattr(numpy, name) for name in ("Generator", "RandomState")) if numpy else ()
     _numpy[:] = filter(_is_random, _numpy)  # the user's module can have seeded that of numpy.random

@@ -44,6 +44,9 @@ NO_ENVELOPE: dict[str, Any] = {}
 envelope = NO_ENVELOPE
 """The call of the current attempt, as the host has passed it."""
 
+early_calls = 0
+"""The number of operations that the host has refused because the module was being imported."""
+
 
 def in_task() -> bool:
     """Reports whether a task runs, also in a test."""
@@ -52,12 +55,14 @@ def in_task() -> bool:
 
 def ask(operation: int, data: bytes = b"") -> bytes:
     """Performs an operation, and raises SoftTimeout if the soft time limit has passed."""
+    global early_calls
     try:
         return call(operation, data)
     except HostError as e:
         if e.args[0] == SOFT:
             raise SoftTimeout("the soft time limit has passed: finish now") from None
         if e.args[0] == MOMENT and "module" in e.args[-1]:  # the other reason is that the attempt has ended
+            early_calls += 1
             raise RuntimeError(
                 "this works only in a running task, not while its module is imported: move it into a function with @task"
             ) from None
