@@ -109,7 +109,7 @@ func (c *compiler) openLanguage(dir string) *language {
 	}
 	symbols, err := os.ReadFile(filepath.Join(dir, frame.SymbolsFile))
 	wasm, missing := wasmDigest(dir)
-	if missing != nil || err != nil && !errors.Is(err, os.ErrNotExist) {
+	if missing != nil || !hasIntactData(dir) || err != nil && !errors.Is(err, os.ErrNotExist) {
 		base.close()
 		return nil
 	}

@@ -193,7 +193,7 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 	}
 	u.held.keep(dir)
 	return dir, u.c.once(u.c.ctx, dir, func() error {
-		if _, err := wasmDigest(dir); err == nil {
+		if _, err := wasmDigest(dir); err == nil && hasIntactData(dir) {
 			return nil
 		}
 		if err := errors.Join(os.RemoveAll(dir), u.c.h.cfg.CheckDisk()); err != nil {

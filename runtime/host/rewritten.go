@@ -26,6 +26,38 @@ func wasmDigest(dir string) (string, error) {
 	return string(b), err
 }
 
+// dataDigestFile contains the digest of dataFiles. Images copy those, and would give damaged bytes a valid checksum.
+const dataDigestFile = "data.sha256"
+
+// dataFiles are the files that rewriting can create beside the Wasm.
+var dataFiles = []string{frame.InitialFile, frame.SymbolsFile, frame.LibraryFile}
+
+func dataDigest(dir string) (string, error) {
+	var digests []string
+	for _, name := range dataFiles {
+		digest, err := copyFile(io.Discard, filepath.Join(dir, name))
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			return "", err
+		}
+		digests = append(digests, digest)
+	}
+	return strings.Join(digests, "\n"), nil
+}
+
+func storeDataDigest(dir string) error {
+	digest, err := dataDigest(dir)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, dataDigestFile), []byte(digest), 0o600)
+}
+
+func hasIntactData(dir string) bool {
+	stored, errStored := os.ReadFile(filepath.Join(dir, dataDigestFile))
+	digest, err := dataDigest(dir)
+	return errStored == nil && err == nil && digest == string(stored)
+}
+
 // compiledWasm returns the names of the directories with language runtimes and libraries, by the digest of their Wasm.
 func (c *compiler) compiledWasm() map[string][]string {
 	found := map[string][]string{}
@@ -64,12 +96,15 @@ func (c *compiler) inTemporary(f func(tmp string) error) error {
 func (c *compiler) rewriteAndFill(file, dir, kind string) error {
 	return c.inTemporary(func(tmp string) error {
 		err := c.fill(file, tmp, kind, frame.ArgRewrite)
-		for _, name := range []string{frame.InitialFile, frame.SymbolsFile, frame.LibraryFile} {
+		for _, name := range dataFiles {
 			if err == nil && hasFile(tmp, name) {
 				err = os.Link(filepath.Join(tmp, name), filepath.Join(dir, name))
 			}
 		}
 		if err != nil {
+			return err
+		}
+		if err := storeDataDigest(dir); err != nil {
 			return err
 		}
 		return c.fillRewritten(filepath.Join(tmp, frame.WasmFile), dir, kind)

@@ -231,7 +231,9 @@ func TestScripts_damagedImagesAreReplaced(t *testing.T) {
 	if err := h.Close(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"program-one/image", "program-one/image.json", "language/image", "language/image.json", "language/module.wasm"} {
+	for _, name := range []string{
+		"program-one/image", "program-one/image.json", "language/image", "language/image.json", "language/module.wasm", "language/initial",
+	} {
 		for _, damage := range []string{"missing", "changed", "cut"} {
 			folder, file := filepath.Split(name)
 			path := filepath.Join(dir, filepath.Clean(folder)+revision, file)

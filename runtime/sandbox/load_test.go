@@ -47,6 +47,12 @@ func checkDamages(t *testing.T, guest string) {
 	}
 	if Patched() { // only then does the code's file end with code
 		damages["the end"] = flip(func(size int) int { return size - 20 })
+		damages["the offset of a function"] = func(b []byte) []byte {
+			const magic, countSize = len("WAZEVO"), 4
+			versionSize := 1 + int(b[magic])
+			b[magic+versionSize+countSize] ^= 16
+			return b
+		}
 	}
 	for _, file := range []string{code, outline} {
 		intact, err := os.ReadFile(file)
