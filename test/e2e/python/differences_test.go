@@ -137,9 +137,12 @@ func (w *witness) connection() string {
 	return strings.Replace(w.URL, "//", "//ann:key123@", 1) + "?project=p1"
 }
 
-// tenant returns a connection with a default header, as an environment variable.
-func (w *witness) tenant() string {
-	return "AIRFLOW_CONN_TENANT=" + w.URL + "?X-Tenant=first"
+// connectionsWithExtras returns the connections that Windrow imports from Airflow's environment variables.
+func connectionsWithExtras(w *witness, db *testservice.Server) []string {
+	return []string{
+		"AIRFLOW_CONN_TENANT=" + w.URL + "?X-Tenant=first",
+		fmt.Sprintf("AIRFLOW_CONN_WITH_EXTRAS=postgres://%s:%s@%s/postgres?cursor=dictcursor&options=-c+search_path%%3Dsales", db.Login, db.Password, db.Addr()),
+	}
 }
 
 func answersFile(version string) string {
@@ -162,7 +165,7 @@ func TestAirflowRecord(t *testing.T) {
 			record.Env = append(os.Environ(), "AIRFLOW_HOME="+home, "AIRFLOW_VERSION="+version, "NOTES="+w.URL, "AIRFLOW__CORE__LOAD_EXAMPLES=False",
 				"AIRFLOW__CORE__DAGBAG_IMPORT_TIMEOUT=0", "AIRFLOW_CONN_API="+w.connection(), "PYTHONPATH="+filepath.Join(home, "dags"),
 				fmt.Sprintf("AIRFLOW_CONN_POSTGRES_DEFAULT=postgres://%s:%s@%s/postgres", db.Login, db.Password, db.Addr()))
-			record.Env = slices.Concat(record.Env, casesEnvironment, []string{w.tenant()})
+			record.Env = slices.Concat(record.Env, casesEnvironment, connectionsWithExtras(w, db))
 			if out, err := record.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out[max(0, len(out)-5000):])
 			}
@@ -235,11 +238,13 @@ func onlyIn(lines, others []string) string {
 // pushCases uploads the cases, and returns the errors of those that are refused.
 func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) []wire.ImportError {
 	t.Helper()
-	connect(t, c, "postgres_default", "postgres", testservice.Postgres(t))
+	db := testservice.Postgres(t)
+	connect(t, c, "postgres_default", "postgres", db)
 	putConnections(t, c, map[string]string{"api": fmt.Sprintf(`{"uri": %q}`, w.connection()), "notes": fmt.Sprintf(`{"base_url": %q}`, w.URL)})
-	imported, err := airflow.Read([]byte(w.tenant()))
-	if err == nil {
-		_, err = c.Connections.Put(t.Context(), imported[0].Name, imported[0].Settings)
+	imported, err := airflow.Read([]byte(strings.Join(connectionsWithExtras(w, db), "\n")))
+	for _, connection := range imported {
+		_, failed := c.Connections.Put(t.Context(), connection.Name, connection.Settings)
+		err = cmp.Or(err, failed)
 	}
 	var variables map[string]json.RawMessage
 	err = cmp.Or(err, json.Unmarshal([]byte(casesVariables), &variables))

@@ -1179,6 +1179,11 @@ def http_own_header(see):
     task(lambda: see([HttpHook("GET", "tenant").run("tenant", headers=own).text for own in ({}, {"x-tenant": "second"})]), task_id="get")()
 
 
+@case()
+def sql_extras_of_connection(see):
+    task(lambda: see(dict(PostgresHook("with_extras").get_first("show search_path"))), task_id="show")()
+
+
 CAUGHT = {
     "host": lambda: urllib.request.urlopen("http://127.0.0.1:1").status,
     "program": lambda: os.popen("echo a").read(),
