@@ -138,8 +138,7 @@ type limited struct {
 	namespace string
 }
 
-func (s *limited) Secure() bool { return IsSecure(s.Session) }
-func (s *limited) Pool() Pool   { return PoolOf(s.Session) }
+func (s *limited) unwrap() Session { return s.Session }
 
 func (s *limited) Serve(ctx context.Context, guest net.Conn) error {
 	defer s.limit.open.Give(s.namespace, 1)

@@ -65,7 +65,7 @@ type Protocol interface {
 type Session interface {
 	// Serve speaks the protocol with the guest until one side ends it or ctx ends. It
 	// then closes guest, and closes or keeps the connection to the system. It is always
-	// called, also if the attempt has ended in the meantime. ctx ends some seconds after
+	// called, also if the attempt has ended in the meantime. ctx ends LingerOf after
 	// the attempt. If Serve returns an error, or calls Reset, the guest sees a lost
 	// connection. The exception is ErrRelayLost, which leaves guest open.
 	Serve(ctx context.Context, guest net.Conn) error

@@ -42,8 +42,7 @@ func (s optionalSession) Serve(ctx context.Context, guest net.Conn) error {
 	return s.Session.Serve(ctx, optionalGuest{guest})
 }
 
-// Secure reports what IsSecure reports about the session itself.
-func (s optionalSession) Secure() bool { return IsSecure(s.Session) }
+func (s optionalSession) unwrap() Session { return s.Session }
 
 // optionalGuest hides the method Refuse of a guest's stream.
 type optionalGuest struct{ net.Conn }

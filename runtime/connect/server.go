@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"time"
 )
 
 // Server opens sessions with the protocol of each connection.
@@ -45,11 +46,29 @@ func (s *Server) Close() error {
 	return all
 }
 
+// as returns the first session with the methods of T, among s and those that it wraps.
+func as[T any](s Session) (T, bool) {
+	found, ok := s.(T)
+	if wrapper, wraps := s.(interface{ unwrap() Session }); wraps && !ok {
+		return as[T](wrapper.unwrap())
+	}
+	return found, ok
+}
+
+// LingerOf returns the time in which a session can still send its guest's last bytes after the guest has left. A session
+// that needs more than a few seconds has the method Linger.
+func LingerOf(s Session) time.Duration {
+	if s, ok := as[interface{ Linger() time.Duration }](s); ok {
+		return s.Linger()
+	}
+	return 5 * time.Second
+}
+
 // IsSecure reports whether the guest needs no TLS of its own: the link to the system is
 // encrypted, or the host speaks the protocol with the guest itself. A session for which
 // this is not so has the method Secure.
 func IsSecure(s Session) bool {
-	plain, ok := s.(interface{ Secure() bool })
+	plain, ok := as[interface{ Secure() bool }](s)
 	return !ok || plain.Secure()
 }
 
@@ -76,12 +95,12 @@ type pooled struct {
 	pool Pool
 }
 
-func (s pooled) Secure() bool { return IsSecure(s.Session) }
-func (s pooled) Pool() Pool   { return s.pool }
+func (s pooled) unwrap() Session { return s.Session }
+func (s pooled) Pool() Pool      { return s.pool }
 
 // PoolOf returns the pool of a session.
 func PoolOf(s Session) Pool {
-	if s, ok := s.(interface{ Pool() Pool }); ok {
+	if s, ok := as[interface{ Pool() Pool }](s); ok {
 		return s.Pool()
 	}
 	return Pool{}

@@ -49,5 +49,4 @@ func (s *tracedSession) Serve(ctx context.Context, guest net.Conn) error {
 	return s.Session.Serve(s.trace(ctx), guest)
 }
 
-// Secure reports what IsSecure reports about the session itself.
-func (s *tracedSession) Secure() bool { return IsSecure(s.Session) }
+func (s *tracedSession) unwrap() Session { return s.Session }

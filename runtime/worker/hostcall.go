@@ -131,10 +131,6 @@ type StreamOpener interface {
 	OpenStream(ctx context.Context, q *HostCall) (connect.Session, error)
 }
 
-// streamEndWithin is the time that a session has to end after its attempt. It can still
-// send what the guest has sent.
-const streamEndWithin = 5 * time.Second
-
 // streamCodes contains the error codes of the guest ABI.
 var streamCodes = map[connect.Kind]int64{
 	connect.Unreachable: abi.CodeUnreachable, connect.Refused: abi.CodeConnectionRefused,
@@ -179,7 +175,7 @@ func (w *Worker) stream(attempt context.Context, j *job, r host.StreamRequest, q
 	ctx, cancel := context.WithCancel(w.ctx)
 	defer cancel()
 	stop := context.AfterFunc(attempt, func() {
-		pause(ctx, streamEndWithin)
+		pause(ctx, connect.LingerOf(session))
 		cancel()
 	})
 	defer stop()

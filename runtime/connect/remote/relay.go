@@ -38,10 +38,11 @@ func relay(ctx context.Context, conn net.Conn, s Stream) error {
 	work.Go(func() {
 		last := send(s, conn)
 		ended.Store(true)
-		if ctx.Err() == nil { // a server that stops must look lost, and not as if the external system had hung up
-			_ = s.Send([]byte{last})
+		// A server that stops must look lost, and not as if the external system had hung up. Otherwise the stream stays open,
+		// because closing it would leave the other node only a limited time to read the rest.
+		if ctx.Err() != nil || s.Send([]byte{last}) != nil {
+			_ = s.Close()
 		}
-		_ = s.Close()
 	})
 	defer work.Wait()
 
@@ -95,7 +96,7 @@ func receive(to net.Conn, s Stream) (last byte, err error) {
 		}
 		switch frame[0] {
 		case frameData:
-			_, _ = to.Write(frame[1:]) // if it is closed, send still forwards its last bytes, and then closes the stream
+			_, _ = to.Write(frame[1:]) // if it is closed, send still forwards its last bytes, and then ends the session
 		case frameRefusal:
 			connect.Refuse(to, string(frame[1:]))
 		default:
@@ -104,8 +105,9 @@ func receive(to net.Conn, s Stream) (last byte, err error) {
 	}
 }
 
-// reports holds what a session tells the guest's node besides its bytes.
+// reports holds what a session and its relay tell each other besides the bytes.
 type reports struct {
+	lost    atomic.Bool            // the guest's last bytes may not have arrived
 	reset   atomic.Bool            // the guest's end was closed because of an error
 	refusal atomic.Pointer[string] // not sent yet
 }
@@ -127,6 +129,15 @@ func newPipe() (guest *guestPipe, far *pipe) {
 type guestPipe struct {
 	net.Conn
 	reported *reports
+}
+
+// Read implements net.Conn.
+func (p *guestPipe) Read(b []byte) (int, error) {
+	n, err := p.Conn.Read(b)
+	if errors.Is(err, io.EOF) && p.reported.lost.Load() {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
 }
 
 // Reset lets the guest see a lost connection. connect.Reset calls it.

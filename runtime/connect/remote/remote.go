@@ -3,7 +3,7 @@
 //
 // The first frame is the request, the second one the reply. Each later frame starts with its type. It has
 // bytes of the session or a refusal, or reports that the sender has closed or reset the session. If the stream ends
-// without that report, the other node was lost.
+// without that report, the other node was lost. The node that receives the report closes the stream.
 package remote
 
 import (
@@ -31,10 +31,11 @@ type Stream interface {
 
 // reply is the second frame of a stream.
 type reply struct {
-	Kind    connect.Kind `json:"kind,omitempty"` // of an error
-	Message string       `json:"message,omitempty"`
-	Secure  bool         `json:"secure,omitempty"`
-	Pool    connect.Pool `json:"pool,omitzero"`
+	Kind    connect.Kind  `json:"kind,omitempty"` // of an error
+	Message string        `json:"message,omitempty"`
+	Secure  bool          `json:"secure,omitempty"`
+	Pool    connect.Pool  `json:"pool,omitzero"`
+	Linger  time.Duration `json:"linger,omitempty"`
 }
 
 // Open opens a session on the server at the other end of a stream. It closes the stream
@@ -52,7 +53,7 @@ func Open(ctx context.Context, s Stream, request []byte) (connect.Session, error
 		_ = s.Close()
 		return nil, err
 	}
-	return connect.WithPool(&session{stream: s, secure: r.Secure}, r.Pool), nil
+	return connect.WithPool(&session{stream: s, secure: r.Secure, linger: r.Linger}, r.Pool), nil
 }
 
 func ask(s Stream, request []byte) (r reply, err error) {
@@ -73,21 +74,22 @@ func ask(s Stream, request []byte) (r reply, err error) {
 type session struct {
 	stream Stream
 	secure bool
+	linger time.Duration
 }
 
 // Secure reports what connect.IsSecure reports on the server.
 func (s *session) Secure() bool { return s.secure }
+
+// Linger returns what connect.LingerOf returns on the server.
+func (s *session) Linger() time.Duration { return s.linger }
 
 // Serve implements connect.Session.
 func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	return relay(ctx, guest, s.stream)
 }
 
-// Times of a server's side.
-const (
-	requestWithin = 5 * time.Second // for a request to arrive
-	endWithin     = 5 * time.Second // for a session to end after the other node has closed it
-)
+// requestWithin is the time for which a server waits for the request of a new stream.
+const requestWithin = 5 * time.Second
 
 // Serve opens a session for another node, and serves it until it ends. It closes the
 // stream. If open returns connect.ErrRelayLost, another server can open the session.
@@ -116,13 +118,15 @@ func Serve(ctx context.Context, s Stream, open func(ctx context.Context, request
 	defer cancel()
 	var work sync.WaitGroup
 	defer work.Wait()
-	if err = answer(s, &reply{Secure: connect.IsSecure(session), Pool: connect.PoolOf(session)}); err != nil {
+	linger := connect.LingerOf(session)
+	if err = answer(s, &reply{Secure: connect.IsSecure(session), Pool: connect.PoolOf(session), Linger: linger}); err != nil {
 		_ = far.Close() // Serve must be called anyway
 	} else {
 		work.Go(func() {
-			_ = relay(ctx, far, s)
+			far.reported.lost.Store(relay(ctx, far, s) != nil)
 			_ = far.Close()
-			time.AfterFunc(endWithin, cancel)
+			timer := time.AfterFunc(linger, cancel)
+			context.AfterFunc(ctx, func() { timer.Stop() })
 		})
 	}
 	if err := session.Serve(ctx, guest); err != nil {

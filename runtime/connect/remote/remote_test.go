@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -82,6 +83,11 @@ func (g *guestEnd) Reset() { g.reset.Store(true) }
 // the end: whether the session was lost.
 func open(t *testing.T, ctx context.Context, s system) (guest net.Conn, wait func() (lost bool)) {
 	t.Helper()
+	return openSession(t, ctx, s)
+}
+
+func openSession(t *testing.T, ctx context.Context, s connect.Session) (guest net.Conn, wait func() (lost bool)) {
+	t.Helper()
 	near, far := newLink()
 	var work sync.WaitGroup
 	work.Go(func() {
@@ -93,7 +99,7 @@ func open(t *testing.T, ctx context.Context, s system) (guest net.Conn, wait fun
 		})
 	})
 	opened, err := Open(ctx, near, []byte("request"))
-	if err != nil || !connect.IsSecure(opened) {
+	if err != nil || !connect.IsSecure(opened) || connect.LingerOf(opened) != connect.LingerOf(s) {
 		t.Fatal(opened, err)
 	}
 	guest, host := net.Pipe()
@@ -197,4 +203,65 @@ func TestSession_hidesALostServerFromTheGuest(t *testing.T) {
 			t.Errorf("the guest's connection is closed: %v", err)
 		}
 	}
+}
+
+// lingering is a session that can take an hour for the last bytes of its guest.
+type lingering struct{ system }
+
+func (lingering) Linger() time.Duration { return time.Hour }
+
+func TestSession_waitsForASlowSystem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		guest, wait := openSession(t, t.Context(), connect.WithPool(lingering{func(ctx context.Context, guest net.Conn) error {
+			_, err := io.ReadAll(guest)
+			select {
+			case <-time.After(time.Minute):
+			case <-ctx.Done():
+				t.Error("the session was cut off")
+			}
+			return err
+		}}, connect.Pool{}))
+		_ = guest.Close()
+		wait()
+	})
+}
+
+func TestServe_leavesTheStreamOpenForASlowGuest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near := serveOnLink(t, func(_ context.Context, guest net.Conn) error {
+			_, err := io.WriteString(guest, "unread")
+			return err
+		})
+		defer near.Close()
+		select {
+		case <-time.After(time.Hour):
+		case <-near.far:
+			t.Error("the server has closed the stream")
+		}
+	})
+}
+
+func TestServe_reportsALostWorkerToTheSession(t *testing.T) {
+	ended := make(chan error, 1)
+	_ = serveOnLink(t, func(_ context.Context, guest net.Conn) error {
+		_, err := io.ReadAll(guest)
+		ended <- err
+		return err
+	}).Close()
+	if err := <-ended; !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// serveOnLink opens a session, and returns the worker's end of its stream.
+func serveOnLink(t *testing.T, s system) *link {
+	t.Helper()
+	near, far := newLink()
+	go func() {
+		_ = Serve(t.Context(), far, func(context.Context, []byte) (connect.Session, error) { return s, nil })
+	}()
+	if _, err := Open(t.Context(), near, nil); err != nil {
+		t.Fatal(err)
+	}
+	return near
 }

@@ -72,7 +72,7 @@ func (s *session) continueWithTLS(ctx context.Context, guest net.Conn, start *tl
 		return err
 	}
 	start.done <- secure
-	_, err := io.Copy(guest, secure)
+	_, err := io.Copy(leavingGuest{guest}, secure)
 	return err
 }
 

@@ -103,10 +103,35 @@ type session struct {
 // Secure reports whether the connection uses TLS. Otherwise, the guest can do so.
 func (s *session) Secure() bool { return s.secure }
 
+// Linger is about as long as Linux tries to deliver the last bytes of a closed socket. Unlike with a database, a guest
+// need not wait for an answer that confirms them.
+func (*session) Linger() time.Duration { return 2 * time.Minute }
+
+// abort resets the connection. After a normal end, the system would assume that it has received everything.
+func (s *session) abort() {
+	conn := s.conn
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails only if it is closed
+	}
+	_ = conn.Close()
+}
+
+// leavingGuest drops what a guest no longer reads, so that its own last bytes are still sent.
+type leavingGuest struct{ io.Writer }
+
+// Write implements io.Writer.
+func (g leavingGuest) Write(p []byte) (int, error) {
+	_, _ = g.Writer.Write(p)
+	return len(p), nil
+}
+
 // Serve implements connect.Session.
 func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	stop := context.AfterFunc(ctx, func() {
-		_ = s.conn.Close()
+		s.abort()
 		connect.Reset(guest)
 	})
 	defer stop()
@@ -115,11 +140,14 @@ func (s *session) Serve(ctx context.Context, guest net.Conn) error {
 	work.Go(func() {
 		defer s.conn.Close()
 		if to := s.sendFirst(guest, start); to != nil {
-			_, _ = io.Copy(to, guest) // the other direction notices an error, too
+			_, err := io.Copy(to, guest) // the other direction notices an error of the system, too
+			if errors.Is(err, io.ErrUnexpectedEOF) || ctx.Err() != nil {
+				s.abort()
+			}
 			_ = to.Close()
 		}
 	})
-	_, err := io.Copy(guest, s.conn)
+	_, err := io.Copy(leavingGuest{guest}, s.conn)
 	if errors.Is(err, os.ErrDeadlineExceeded) { // sendFirst has interrupted it
 		err = s.continueWithTLS(ctx, guest, start)
 	}

@@ -271,3 +271,26 @@ func TestOpenPublic_doesNotWaitForASlowHost(t *testing.T) {
 		}
 	})
 }
+
+func TestSession_resetsAConnectionThatItCutsOff(t *testing.T) {
+	ctx, cutOff := context.WithCancel(t.Context())
+	defer cutOff()
+	ended := make(chan error, 1)
+	addr := serve(t, func(c *net.TCPConn) {
+		_, err := io.ReadAll(c)
+		ended <- err
+	})
+	session, err := New(loopback).Open(ctx, target(t, addr, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	guest, host := net.Pipe()
+	go func() {
+		_, _ = io.WriteString(guest, "the first half")
+		cutOff()
+	}()
+	_ = session.Serve(ctx, host)
+	if <-ended == nil {
+		t.Error("the system sees a normal end")
+	}
+}
