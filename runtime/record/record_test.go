@@ -142,3 +142,15 @@ func TestLog_replaysUpToItsLimit(t *testing.T) {
 		t.Errorf("a long log was not replayed: %v", err)
 	}
 }
+
+// Sleeping functions have records that earlier versions have written.
+func TestContinuation_keepsTheNumbersOfItsParts(t *testing.T) {
+	r := Continuation{
+		Origin: []byte("o"), Snapshot: []byte("s"), Frames: []byte("f"), Log: []byte("l"),
+		ExternalState: []byte("e"), CommitMarkers: []byte("c"), Seed: []byte("r"), Base: []byte("b"),
+	}
+	const want = "\x07\x01b\x00\x01o\x01\x01s\x02\x01f\x03\x01l\x04\x01e\x05\x01c\x06\x01r"
+	if got := r.Append(nil); string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -38,6 +38,20 @@ func (s *shapes) shapeOf(typ types.Type) string {
 	return "any"
 }
 
+// addUse adds the facts about an encoded value. A struct without a name gets that of the function that encodes it.
+func (s *shapes) addUse(u use) {
+	s.shapeOf(u.typ)
+	typ := u.typ
+	if pointer, ok := typ.(*types.Pointer); ok {
+		typ = pointer.Elem()
+	}
+	if fields, ok := typ.(*types.Struct); ok {
+		for _, field := range s.fieldsOf(fields) {
+			s.facts.add("%s.%s() %s", packageOf(u), u.caller.Name(), field)
+		}
+	}
+}
+
 func (s *shapes) named(t *types.Named) string {
 	for argument := range t.TypeArgs().Types() {
 		s.shapeOf(argument)

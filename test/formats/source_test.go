@@ -3,6 +3,7 @@ package formats
 import (
 	"fmt"
 	"go/ast"
+	"go/constant"
 	"go/types"
 	"strings"
 	"testing"
@@ -23,7 +24,8 @@ type source struct {
 func loadSource(t *testing.T) *source {
 	t.Helper()
 	config := &packages.Config{Dir: checkout.Root(t), Mode: packages.LoadSyntax}
-	list, err := packages.Load(config, "./api/...", "./cluster/...", "./node/...", "./queue/...", "./workflow/...", "./runtime/worker", modulePath+"sdk/abi")
+	list, err := packages.Load(config,
+		"./api/...", "./cluster/...", "./node/...", "./queue/...", "./workflow/...", "./runtime/...", "./internal/sharedfiles", modulePath+"sdk/abi")
 	if err != nil || packages.PrintErrors(list) > 0 {
 		t.Fatalf("load the source: %v", err)
 	}
@@ -55,6 +57,19 @@ func (s *source) addConstants(to facts, path, prefix string) {
 	for _, name := range scope.Names() {
 		if c, ok := scope.Lookup(name).(*types.Const); ok && strings.HasPrefix(name, prefix) {
 			to.add("%s.%s = %s", path, name, c.Val().ExactString())
+		}
+	}
+}
+
+// addCallNames adds the names of the calls between nodes.
+func (s *source) addCallNames(to facts) {
+	for _, p := range s.packages {
+		scope := p.Types.Scope()
+		for _, name := range scope.Names() {
+			c, ok := scope.Lookup(name).(*types.Const)
+			if ok && c.Val().Kind() == constant.String && strings.HasPrefix(strings.ToLower(name), "call") {
+				to.add("call %s", c.Val().ExactString())
+			}
 		}
 	}
 }
@@ -110,13 +125,19 @@ func TestFormats(t *testing.T) {
 	compare(t, "records", description{machineVersion, records.facts}, frozen)
 	compare(t, "worker-stream", description{s.version("cluster/lead/workerstream", "protocol"), stream.facts}, frozen)
 
-	// Nodes use JSON for their other messages, and for settings and files.
+	// Nodes use JSON for their other messages, for those of guests, and for settings, files and the records of durable functions.
 	messages := s.newShapes(true)
 	for _, u := range jsonEncoders().findUses(s.packages) {
 		if area, _, _ := strings.Cut(packageOf(u), "/"); area != "api" {
-			messages.shapeOf(u.typ)
+			messages.addUse(u)
 		}
 	}
+	s.addCallNames(messages.facts)
+	s.addConstants(messages.facts, "runtime/connect/remote", "frame")
+	s.addConstants(messages.facts, "runtime/frame", "Code")
+	s.addConstants(messages.facts, "runtime/worker", "Code")
+	s.addConstants(messages.facts, "runtime/worker", "Op")
+	messages.shapeOf(s.byPath["runtime/record"].Types.Scope().Lookup("Kind").Type())
 	compare(t, "json", description{s.version("cluster/peer", "protocol"), messages.facts}, mayGrow)
 
 	abi := facts{}
