@@ -53,6 +53,8 @@ type Config struct {
 	Explain func(ctx context.Context, target string) string
 	// Ready reports whether this node may ask for a vote. Nil means always.
 	Ready func() bool
+	// CatchUp fetches the data that the log only refers to, as far as other servers have it. Complete waits for it. It may be nil.
+	CatchUp func(context.Context)
 	// Usage returns how busy this node's machine is, for Members. Nil means that it is unknown.
 	Usage func() Usage
 	// Check checks every command that another node proposes through this

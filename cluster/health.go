@@ -108,6 +108,9 @@ func (n *Node) watchComplete() {
 	for n.ctx.Err() == nil {
 		if n.hasFinalSuffrage() {
 			if _, err := n.ReadIndex(n.ctx); err == nil {
+				if n.cfg.CatchUp != nil {
+					n.cfg.CatchUp(n.ctx)
+				}
 				n.complete.Store(true)
 				return
 			}

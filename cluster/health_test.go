@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 )
@@ -25,5 +26,23 @@ func TestComplete_waitsForData(t *testing.T) {
 		t.Error("the server is complete, although it lacks blobs")
 	}
 	ready.Store(true)
+	eventually(t, "the server is complete", func() bool { return s.Complete() == nil })
+}
+
+func TestComplete_waitsForTheDataOfARestartedVoter(t *testing.T) {
+	t.Parallel()
+	s := mustCluster(t, 3, Config{})[2]
+	s.stop()
+	fetching, fetched := make(chan struct{}), make(chan struct{})
+	s.cfg.CatchUp = func(context.Context) {
+		close(fetching)
+		<-fetched
+	}
+	s.mustRestart()
+	<-fetching
+	if s.Complete() == nil {
+		t.Error("the server is complete, although it lacks blobs")
+	}
+	close(fetched)
 	eventually(t, "the server is complete", func() bool { return s.Complete() == nil })
 }
