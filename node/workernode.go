@@ -26,6 +26,7 @@ func (n *Node) openServers(ctx context.Context) error {
 	if err := n.servers.Refresh(ctx); err != nil {
 		n.log.Info("the cluster is not reachable yet", "err", err)
 	}
+	n.runUntilClose(ctx, "list of servers", n.servers.Follow)
 	return nil
 }
 

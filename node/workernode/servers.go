@@ -97,6 +97,21 @@ func (s *Servers) RefreshSoon(ctx context.Context) error {
 	return nil
 }
 
+// followEvery is the interval at which Follow updates the list.
+const followEvery = 10 * time.Second
+
+// Follow keeps the list current until ctx ends, so that new servers relay their share of the connections.
+func (s *Servers) Follow(ctx context.Context) {
+	for {
+		select {
+		case <-time.After(followEvery):
+			_ = s.RefreshSoon(ctx) // Connect logs why no server responds
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // List returns the known servers.
 func (s *Servers) List() []Server {
 	s.mu.Lock()
