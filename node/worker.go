@@ -59,8 +59,8 @@ func (n *Node) openWorker(ctx context.Context) error {
 	})
 	n.drains = append(n.drains, func(ctx context.Context) error {
 		defer func() { cancel(); <-done }()
-		if err := w.Drain(ctx); err != nil {
-			return fmt.Errorf("close worker: %w", err)
+		if w.Drain(ctx) != nil {
+			n.log.Warn("attempts have not finished in time, and count as lost", "limit", drainWithin)
 		}
 		return nil
 	})
