@@ -79,7 +79,14 @@ def until(seconds: float, *command: str) -> str:
 
 def main() -> None:
     text = output(
-        "helm", "template", RELEASE, str(HERE / "windrow"), "--namespace", NAMESPACE, "--set", "workers.replicas=1"
+        "helm",
+        "template",
+        RELEASE,
+        str(HERE / "windrow"),
+        "--namespace",
+        NAMESPACE,
+        "--set",
+        "workers.replicas=1,image.tag=latest",
     )
     documents = [d for d in yaml.safe_load_all(text) if d]
     with tempfile.TemporaryDirectory() as folder:
