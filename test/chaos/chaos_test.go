@@ -43,11 +43,8 @@ func TestChaos(t *testing.T) {
 	checkout.OnlyFull(t) // it takes half a minute
 	seed, length := seedOf(t), lengthOf(t)
 	t.Logf("repeat with: make chaos SEED=%d CHAOSTIME=%s", seed, length)
-	c := testnode.NewCluster(t, 3, "--role", "server", "--secrets-key-file", secretsKey(t), "--max-value", strconv.Itoa(maxValue), "--max-module", strconv.Itoa(maxModule),
-		"--max-files", strconv.Itoa(maxValue))
-	for range 2 {
-		c.AddWorker("--max-value", strconv.Itoa(maxValue), "--max-files", strconv.Itoa(maxValue))
-	}
+	c := testnode.Of(t, testnode.New(t), testnode.New(t), testnode.New(t))
+	foundForTraffic(t, c)
 	testnode.Push(t, c.Client(), guests.Echo)
 
 	end := make(chan struct{})
@@ -98,6 +95,16 @@ func TestChaos(t *testing.T) {
 	}
 	for _, n := range f.all() {
 		f.checkLog(n)
+	}
+}
+
+// foundForTraffic starts the servers of a cluster and two workers, with the limits that random requests expect.
+func foundForTraffic(t *testing.T, c *testnode.Cluster) {
+	t.Helper()
+	limits := []string{"--max-value", strconv.Itoa(maxValue), "--max-files", strconv.Itoa(maxValue)}
+	c.Found(append([]string{"--role", "server", "--secrets-key-file", secretsKey(t), "--max-module", strconv.Itoa(maxModule)}, limits...)...)
+	for range 2 {
+		c.AddWorker(limits...)
 	}
 }
 

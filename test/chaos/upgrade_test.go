@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/exec"
@@ -28,6 +29,8 @@ func TestUpgrade(t *testing.T) {
 	}
 	p := releaseAndNext(t)
 	t.Run("mixed", func(t *testing.T) { mixedCluster(t, p) })
+	t.Run("every endpoint with a new leader", func(t *testing.T) { everyEndpoint(t, p, 0) })
+	t.Run("every endpoint with an old leader", func(t *testing.T) { everyEndpoint(t, p, 1) })
 	t.Run("rolling", func(t *testing.T) { rollingUpgrade(t, p, 20_000) })
 	t.Run("accepted", func(t *testing.T) { acceptedWorkSurvives(t, p) })
 }
@@ -52,15 +55,51 @@ func acceptedWorkSurvives(t *testing.T, p programs) {
 	work.verify()
 }
 
-// mixedCluster sends every kind of request to two old servers and a new one, with each kind as the leader.
-// Afterwards, the old program must still work with the new server's data.
-func mixedCluster(t *testing.T, p programs) {
+// mixedServers returns a new server and two old ones, which have not started.
+func mixedServers(t *testing.T, p programs) *testnode.Cluster {
 	c := testnode.Of(t)
 	for _, program := range []string{p.next, p.old, p.old} {
 		n := testnode.New(t)
 		n.Program = program
 		c.Nodes = append(c.Nodes, n)
 	}
+	return c
+}
+
+// everyEndpoint sends random requests to a mixed cluster, until each operation of the API has succeeded.
+func everyEndpoint(t *testing.T, p programs, leader int) {
+	c := mixedServers(t, p)
+	foundForTraffic(t, c)
+	u, tr := &upgrade{t: t, programs: p, cluster: c}, newTraffic(t, c)
+	withFiles := newFileTasks(t, c.Client().WithNamespace(filesNamespace))
+	testnode.Poll(t, "a task with files", func() (err error) {
+		tr.taskWithFile, err = withFiles.submit(t.Context(), 0)
+		return err
+	})
+	r := rand.New(rand.NewPCG(1, 1))
+	for range 10 {
+		for _, i := range r.Perm(len(tr.ops)) {
+			if op := tr.ops[i]; r.Float64() < share(op) {
+				u.makeLeader(c.Nodes[leader]) // a request may have transferred the leadership
+				tr.send(t.Context(), op, small, tr.request(t.Context(), r, op, small))
+			}
+		}
+	}
+	testnode.Poll(t, "the workers to resume", func() error { return resumeWorkers(c.Leader()) })
+	for _, g := range tr.fillGaps(t.Context(), 1) {
+		t.Error("not covered:", g)
+	}
+	quiet(t, c)
+	sameStores(t, c)
+	u.makeLeader(c.Nodes[leader])
+	restoreOwnBackup(t, c)
+	sameStores(t, c)
+}
+
+// mixedCluster runs the client's tests against two old servers and a new one, with each kind as the leader.
+// Afterwards, the old program must still work with the new server's data.
+func mixedCluster(t *testing.T, p programs) {
+	c := mixedServers(t, p)
 	c.Found()
 	u := &upgrade{t: t, programs: p, cluster: c}
 	newer, older := c.Nodes[0], c.Nodes[1]
