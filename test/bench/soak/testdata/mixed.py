@@ -36,7 +36,7 @@ def total(parts: list[int]) -> int:
     return sum(parts)
 
 
-@workflow(schedule="@every 5s", run_ttl="2m")
+@workflow(schedule={"every": "5s"}, run_ttl="2m")
 def report():
     total(double.map(numbers()))
 
