@@ -94,7 +94,8 @@ func TestAirflowProviders(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, task := range runDAG(t, c, "systems").Tasks { // order: only that of messages
-		if (task.Error != nil) != (name == "fail") {
+		leaks := strings.HasPrefix(name, "leak")
+		if (task.Error != nil) != (name == "fail" || leaks) || leaks && task.Error.Type != "hidden_credential" {
 			t.Errorf("%s: %s, %+v", name, task.State, task.Error)
 		}
 	}

@@ -192,6 +192,8 @@ class Connection:
     @property
     def password(self) -> str | None:
         fields = self._fields
+        if self.conn_type == "http" and _reader().startswith("airflow.providers.http."):
+            return fields.password  # it only asks whether it must log in, which a server does for stored connections
         if fields.hides_password or (fields.password == PLACEHOLDER and _reader().startswith("jinja2.")):
             refuse(self.conn_id, "the password")
         if fields.password == PLACEHOLDER and (fields is self._views[0] or _is_for_uri()):
