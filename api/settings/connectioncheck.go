@@ -156,9 +156,10 @@ func splitExtra(ask *wire.ConnectionSettings, had *command.ConnectionSecrets) (o
 
 // openTexts lists the members of extra whose texts are public. A text under any
 // other name may be a secret.
-var openTexts = []string{"application_name", "charset", "cleartext_password", "client_encoding", "database", "dialect", "driver", "endpoint_url", "from_email",
-	"location", "project", "region", "region_name", "role_arn", "schema", "scopes", "server_name", "services", "ssl_cert_reqs", "ssl_context", "ssl_mode",
-	"sslmode", "sslrootcert", "subject", "timezone", "tls", "token_url", "warehouse"}
+var openTexts = []string{"application_name", "auth_type", "charset", "cleartext_password", "client", "client_encoding", "cursor",
+	"database", "dialect", "driver", "endpoint_url", "from_email", "location", "placeholder",
+	"project", "region", "region_name", "role_arn", "schema", "scopes", "server_name", "services", "sqlalchemy_scheme",
+	"ssl_cert_reqs", "ssl_context", "ssl_mode", "sslmode", "sslrootcert", "subject", "timezone", "tls", "token_url", "warehouse"}
 
 // secretText finds secrets in texts with a harmless name: a URL with a
 // password, a connection string, a signed URL, a PEM key, or a JSON Web Token.

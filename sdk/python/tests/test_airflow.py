@@ -412,6 +412,20 @@ class Airflow(unittest.TestCase):
         """)
         self.assertEqual(out.split(), ["False", "True", "True"])
 
+    def test_a_hook_gets_no_default_for_a_secret_extra(self):
+        out = run("""
+            import copy, windrow.airflow
+            from airflow.providers.common.sql.hooks.sql import DbApiHook
+            _host.ask = lambda *_: json.dumps({"type": "postgres", "hidden": ["extra.escape_word_format"]})
+            hook = type("Hook", (DbApiHook,), {"conn_name_attr": "conn_id"})("db")
+            print(copy.deepcopy(hook.connection), hook.placeholder)
+            try:
+                print(hook.escape_word_format)
+            except windrow.Fatal:
+                print("refused")
+        """)
+        self.assertEqual(out.split(), ["db", "%s", "refused"])
+
     def test_providers_declare_default_settings(self):
         out = run("""
             import types

@@ -43,16 +43,26 @@ class _Hidden:
     def __repr__(self) -> str:
         return "'***'"
 
+    def __deepcopy__(self, memo: Any) -> _Hidden:
+        return self  # PostgresHook copies its connection
+
 
 class _Extra(dict[str, Any]):
-    """``extra_dejson`` for the user's code."""
+    """``extra_dejson``, which refuses to return a secret member."""
+
+    def __init__(self, members: Any = (), omitted: dict[str, _Hidden] | None = None) -> None:
+        super().__init__(members)
+        self._omitted = omitted or {}
+
+    def __missing__(self, name: str) -> _Hidden:
+        return self._omitted[name]
 
     def __getitem__(self, name: str) -> Any:
         value = super().__getitem__(name)
         return value._used() if isinstance(value, _Hidden) else value
 
     def get(self, name: str, default: Any = None) -> Any:
-        return self[name] if name in self else default  # noqa: SIM401
+        return self[name] if name in self or name in self._omitted else default
 
 
 @dataclasses.dataclass
@@ -66,6 +76,8 @@ class _Fields:
     password: str | None = None
     extra: dict[str, Any] = dataclasses.field(default_factory=dict)
     hides_password: bool = False
+    omitted: dict[str, _Hidden] = dataclasses.field(default_factory=dict)
+    """Secret members that ``extra`` lacks. A hook that asks for one by its name would otherwise use a default instead."""
 
 
 def _for_users(conn_id: str, stored: dict[str, Any]) -> _Fields:
@@ -104,9 +116,12 @@ def _for_providers(conn_id: str, stored: dict[str, Any]) -> _Fields:
         )
     if kind not in TYPES_WITH_LOGIN:
         return _for_users(conn_id, stored)
+    members = _for_users(conn_id, stored).extra
+    omitted = {name: members[name] for name in members.keys() - extra.keys() - _OF_SERVER}
     if kind == "smtp":
-        return _Fields(conn_id, 25, extra={**extra, "disable_ssl": True, "disable_tls": True})
-    return _Fields(conn_id, None, stored.get("schema"), stored.get("login") or "windrow", PLACEHOLDER, extra)
+        return _Fields(conn_id, 25, extra={**extra, "disable_ssl": True, "disable_tls": True}, omitted=omitted)
+    login = stored.get("login") or "windrow"
+    return _Fields(conn_id, None, stored.get("schema"), login, PLACEHOLDER, extra, omitted=omitted)
 
 
 def _reader() -> str:
@@ -210,10 +225,10 @@ class Connection:
 
     @property
     def extra_dejson(self) -> dict[str, Any]:
-        return _Extra(self._fields.extra)
+        return _Extra(self._fields.extra, self._fields.omitted)
 
     async def aextra_dejson(self) -> dict[str, Any]:
-        return dict(self._views[1].extra)
+        return _Extra(self._views[1].extra, self._views[1].omitted)
 
     def get_extra_dejson(self) -> dict[str, Any]:
         return self.extra_dejson
