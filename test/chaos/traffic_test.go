@@ -324,6 +324,9 @@ func (tr *traffic) named(r *rand.Rand, op operation, name string) any {
 	case "id":
 		return tr.id(r, op)
 	case "node":
+		if strings.HasSuffix(op.path, "/answer") {
+			return pick("ask", "ask", "ask", "n0")
+		}
 		return pick("n0", "n1", "n2", "ask")
 	case "task":
 		return pick("echo.main", "noop.main", "sleep.main", "fail.main", "flaky.main", "logger.main")
@@ -366,7 +369,7 @@ func (tr *traffic) named(r *rand.Rand, op operation, name string) any {
 		if op.path == "/v1/schedules/{name}" && op.method == http.MethodPut { // the workflow n5 needs that name for its schedule
 			return pick("n1", "n2", "n3", "n4")
 		}
-		return pick("n1", "n2", "n3", "n4", "n5")
+		return pick("n1", "n2", "n3", "n4", "n5", "n5")
 	}
 	return nil
 }

@@ -76,12 +76,16 @@ func everyEndpoint(t *testing.T, p programs, leader int) {
 		tr.taskWithFile, err = withFiles.submit(t.Context(), 0)
 		return err
 	})
+	u.makeLeader(c.Nodes[leader])
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 10 {
 		for _, i := range r.Perm(len(tr.ops)) {
-			if op := tr.ops[i]; r.Float64() < share(op) {
-				u.makeLeader(c.Nodes[leader]) // a request may have transferred the leadership
+			op := tr.ops[i]
+			if r.Float64() < share(op) {
 				tr.send(t.Context(), op, small, tr.request(t.Context(), r, op, small))
+			}
+			if op.path == "/v1/cluster/transfer" {
+				u.makeLeader(c.Nodes[leader])
 			}
 		}
 	}
