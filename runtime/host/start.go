@@ -13,7 +13,7 @@ import (
 )
 
 // maybeStart starts another child for m if that helps. The first one starts
-// immediately, others only if jobs have waited for longer than a start takes.
+// immediately, and so does one whose siblings all run slow attempts. Otherwise jobs first wait briefly for a sibling.
 func (l *loop) maybeStart(m *module, yield bool) {
 	brisk, fit := 0, 0 // children that run no slow attempt; children with enough memory
 	need := m.waiting[0].a.memory()
@@ -33,7 +33,7 @@ func (l *loop) maybeStart(m *module, yield bool) {
 	case m.starting >= startsAtOnce || m.starting >= len(m.waiting):
 		return
 	case fit == 0 && m.starting == 0:
-	case yield || waited < slowHead:
+	case yield || waited < slowHead && brisk+m.starting > 0:
 		return
 	case m.mean > 0 && m.mean < int64(quick) && brisk+m.starting >= runtime.NumCPU():
 		return
