@@ -81,7 +81,7 @@ var mutants = []mutant{
 		"		l.killFor(c, c.began, queue.ErrTimeout,", "		_ = min(queue.ErrTimeout,"}},
 		"TestHostileChild ./runtime/host", "TestHostileChild/late"},
 	{"no sandbox outlives its node", []change{
-		{"runtime/host/spawn_linux.go", "Setsid: true, Pdeathsig: syscall.SIGKILL}", "Setsid: true}"},
+		{"runtime/host/spawn_linux.go", "Setpgid: true, Pdeathsig: syscall.SIGKILL}", "Setpgid: true}"},
 		{"runtime/sandbox/harden_linux.go", "			return unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)", "			return nil"},
 	}, "TestHostileModules", "sandboxes of a dead node"},
 	{"a stream of events goes on where it was", []change{{"node/http.go",
