@@ -494,8 +494,8 @@ bench-workers: programs ## measure what the leader needs for each of 100 workers
 	@go test ./test/bench/workers $(MEASURE)
 
 .PHONY: soak
-soak: programs ## run mixed work on a cluster for SOAKTIME (1h), and draw its memory, open files and disk use in bin/soak.svg
-	@go test ./test/bench/soak $(MEASURE) -time $(or $(SOAKTIME),1h) -chart "$(CURDIR)/bin/soak.svg"
+soak: programs ## run mixed work on a cluster for SOAKTIME (90m), and draw its memory, open files and disk use in bin/soak.svg
+	@go test ./test/bench/soak $(MEASURE) -time $(or $(SOAKTIME),90m) -chart "$(CURDIR)/bin/soak.svg"
 
 .PHONY: bench-compare
 bench-compare: programs ## compare the performance with BASE=COMMIT

@@ -21,7 +21,7 @@ import (
 
 var (
 	binFlag   = flag.String("bin", "", "absolute path of the windrowd to test; without it, nothing runs")
-	timeFlag  = flag.Duration("time", time.Hour, "duration of the work")
+	timeFlag  = flag.Duration("time", 90*time.Minute, "duration of the work; unused blobs pile up for the first 70 minutes")
 	chartFlag = flag.String("chart", "soak.svg", "file for the curves")
 )
 
