@@ -27,9 +27,7 @@ func TestReleases_stillOpen(t *testing.T) {
 	checkout.OnlyFull(t) // it compiles Python
 	t.Parallel()
 	releases, err := os.ReadDir(releasesFolder)
-	if errors.Is(err, os.ErrNotExist) {
-		t.Skip("run make release-data for the first release")
-	} else if err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, release := range releases {
