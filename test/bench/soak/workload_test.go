@@ -83,7 +83,7 @@ func (w workload) streams() []stream {
 		return func(ctx context.Context, n int) error { return w.call(ctx, task, strconv.Itoa(factor*n), n) }
 	}
 	return []stream{
-		{"batches of Wasm programs", 500 * time.Millisecond, w.batch},
+		{"batches of Wasm programs", time.Second, w.batch},
 		{"Python tasks", 100 * time.Millisecond, multiplies("mixed.double", 2)},
 		{"requests through a connection", 500 * time.Millisecond, multiplies("mixed.fetch", 1)},
 		{"durable functions", time.Second, multiplies("mixed.durable", 4)},
@@ -109,9 +109,11 @@ func checkResult(task *wire.Task, want string) error {
 }
 
 func (w workload) batch(ctx context.Context, n int) error {
+	// Each event has the display name. With a short one, the events would need hours to reach their limit of 256 MiB.
+	name := strings.Repeat("echo ", 50)
 	calls := make([]wire.Call, batchSize)
 	for i := range calls {
-		calls[i] = wire.Call{Task: "echo.main", Input: windrow.JSON([]int{n, i})}
+		calls[i] = wire.Call{Task: "echo.main", Shadow: name, Input: windrow.JSON([]int{n, i})}
 	}
 	ids, err := w.c.Tasks.SubmitBatch(ctx, calls)
 	if err != nil {
