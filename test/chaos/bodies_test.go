@@ -156,7 +156,9 @@ func prepared(r *rand.Rand, op string, s size) (body string, ok bool) {
 		return `{"value":` + fill(1, 500, 64<<10-2) + `}`, r.IntN(2) > 0
 	case "post_state":
 		return `{"changes":[{"key":` + name + `,"add":1},{"key":"text","value":` + fill(1, 500, 64<<10-2) + `,"ttl":"2s"}]}`, r.IntN(2) > 0
-	case "post_runs_id_signals_name", "post_runs_id_tasks_node_answer":
+	case "post_runs_id_tasks_node_answer":
+		return `{"approved":true,"comment":` + fill(1, 500, 63<<10) + `}`, true
+	case "post_runs_id_signals_name":
 		return fill(1, 500, 64<<10-2), true
 	case "put_runs_id_note":
 		return `{"note":` + fill(0, 100, 4<<10) + `}`, true
