@@ -147,6 +147,9 @@ func (u *upgrade) runClientSuite(n *testnode.Node, namespace string) {
 func (u *upgrade) useFeatures(n *testnode.Node, wantStatus int) {
 	u.t.Helper()
 	for _, queue := range u.features {
+		if _, err := n.Client().Queues.Update(u.t.Context(), queue, wire.QueueSettings{}); err != nil {
+			u.t.Fatal(err)
+		}
 		a := n.Do("POST", "/v1/queues/"+queue+"/purge", strings.NewReader("{}"), "Content-Type: application/json")
 		if a.Status != wantStatus {
 			u.t.Errorf("%s: status %d, want %d: %s", queue, a.Status, wantStatus, a.Body)
@@ -178,7 +181,9 @@ func rollingUpgrade(t *testing.T, p programs, tasks int) {
 	older := testnode.New(t, "--queues", "old")
 	older.Program = p.old
 	c.Join(older)
-	c.AddWorker("--queues", "new")
+	newer := testnode.New(t, "--queues", "new")
+	newer.Program = p.next
+	c.Join(newer)
 	end := make(chan struct{})
 	load := counted(t, c, tasks, end)
 	load.Others = true // tasks of the workflow
