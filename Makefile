@@ -335,7 +335,7 @@ company-test: ## run the commands of docs/guides/production.md on containers and
 image-test: ## run the containers of the Compose file and of the Helm chart with podman
 	@packaging/container/test.sh
 	@ENGINE=podman packaging/container/build.sh >/dev/null
-	@python3 packaging/helm/test.py
+	@PATH="$$PATH:$(CURDIR)/bin/tools" python3 packaging/helm/test.py
 
 .PHONY: kubernetes-test
 kubernetes-test: ## run the commands of docs/guides/kubernetes.md in a real Kubernetes (needs root, micromamba, and make release)

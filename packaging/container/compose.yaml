@@ -27,7 +27,7 @@ services:
   # Creates the certificate authority, and renews the certificates at each `up`.
   certificates:
     image: ${WINDROW_IMAGE:-windrow:latest}
-    entrypoint: [/usr/bin/windrow, tls, init, --dir=/etc/windrow, "n1=n1,localhost,127.0.0.1", "n2=n2,localhost,127.0.0.1", "n3=n3,localhost,127.0.0.1"]
+    entrypoint: [/usr/bin/windrow, cluster, tls, init, --dir=/etc/windrow, "n1=n1,localhost,127.0.0.1", "n2=n2,localhost,127.0.0.1", "n3=n3,localhost,127.0.0.1"]
     read_only: true
     network_mode: none
     volumes: ["certificates:/etc/windrow"]

@@ -100,11 +100,13 @@ func (g *Group) push(ctx context.Context, p *push) (err error) {
 	if loader.NeedsCompiler(p.path) && !loader.HasFile(p.path, "*.go") && !p.runScript {
 		return cli.Usagef("%s would run on this machine, with your permissions: add --run-build-script if you trust it", filepath.Join(p.path, loader.BuildScript))
 	}
-	tmp, err := os.MkdirTemp("", "windrow-push")
-	if err != nil {
-		return fmt.Errorf("create a temporary build folder: %w", err)
+	var tmp string
+	if loader.NeedsCompiler(p.path) { // the container image has no folder for temporary files
+		if tmp, err = os.MkdirTemp("", "windrow-push"); err != nil {
+			return fmt.Errorf("create a temporary build folder: %w", err)
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
 	c, err := loader.Open(ctx, g.app, p.path, loader.Options{Upgrade: p.upgrade, BuildIn: tmp})
 	if err != nil {
 		return err
