@@ -12,6 +12,13 @@ sources() {
 		LC_ALL=C sort -z | xargs -0 cksum | cksum
 }
 
+# check_node fails for versions of Node.js that Vite does not support: those that cannot require() an ES module.
+check_node() {
+	node -e 'process.exit(process.features.require_module ? 0 : 1)' && return
+	echo "The web UI needs Node.js 20.19, 22.12 or newer: install one of these. Debian 12 only has version 18." >&2
+	exit 1
+}
+
 modules() { ../../tools/npm-ci.sh .; }
 
 case ${1-} in
@@ -22,6 +29,7 @@ case ${1-} in
 	sum=$(sources)
 	[ -f dist/.sources ] && [ "$(<dist/.sources)" = "$sum" ] && exit 0
 	echo "building the web UI"
+	check_node
 	modules
 	new=$(mktemp -d)
 	trap 'rm -rf "$new"' EXIT

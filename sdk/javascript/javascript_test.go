@@ -17,7 +17,7 @@ func TestJavaScript(t *testing.T) {
 	if err := filepath.WalkDir("windrow", func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {
 		t.Fatal(err)
 	}
-	c := exec.Command(node, "--test", "test/")
+	c := exec.Command(node, "--test")
 	c.Dir = "windrow"
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -87,6 +87,7 @@ with DAG("shell"):
 // checkAirflow uploads a folder with Airflow's DAG files and runs its DAGs.
 func checkAirflow(t *testing.T, c *windrow.Client) {
 	t.Helper()
+	packageCache(t, "dags") // skips the test without pip
 	setStage := func(value string) {
 		if _, err := c.Variables.Put(t.Context(), "stage", wire.VariableSettings{Value: []byte(`"` + value + `"`)}); err != nil {
 			t.Fatal(err)

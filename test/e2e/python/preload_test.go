@@ -93,10 +93,15 @@ func checkProfile(t *testing.T, n *testnode.Node) {
 			t.Errorf("the output lacks %q:\n%s", want, shown)
 		}
 	}
-	read := exec.CommandContext(t.Context(), "python3", "-c", "import pstats, sys; pstats.Stats(sys.argv[1]).print_stats()", file)
-	if out, err := read.CombinedOutput(); err != nil || !strings.Contains(string(out), "slow.py:5(search)") {
-		t.Errorf("pstats cannot read the profile: %v\n%s", err, out)
-	}
+	t.Run("pstats", func(t *testing.T) {
+		if _, err := exec.LookPath("python3"); err != nil {
+			t.Skip("needs Python: apt-get install python3")
+		}
+		read := exec.CommandContext(t.Context(), "python3", "-c", "import pstats, sys; pstats.Stats(sys.argv[1]).print_stats()", file)
+		if out, err := read.CombinedOutput(); err != nil || !strings.Contains(string(out), "slow.py:5(search)") {
+			t.Errorf("pstats cannot read the profile: %v\n%s", err, out)
+		}
+	})
 	m, _, err := n.Client().Modules.Push(t.Context(), "compiled", bytes.NewReader(guests.Wasm(guests.AddRust)))
 	if err != nil {
 		t.Fatal(err)
