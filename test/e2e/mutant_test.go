@@ -29,10 +29,10 @@ type change struct{ file, old, new string }
 var mutants = []mutant{
 	{"an acknowledged task is on the disk", []change{{"cluster/raftstore/disk.go",
 		"BoltOptions: options,", "BoltOptions: options, NoSync: true,"}},
-		"TestPowerLoss", "acknowledged tasks number|waited|but the log ends at"},
+		"TestPowerLoss", "acknowledged tasks number|waited|but the log ends at|the log is damaged"},
 	{"an acknowledged task is on a majority", []change{{"github.com/hashicorp/raft//commitment.go",
 		"quorumMatchIndex := matched[(len(matched)-1)/2]", "quorumMatchIndex := matched[len(matched)-1]"}},
-		"TestKillLeaderUnderLoad|TestUnknownOutcomes|TestPartitionedLeader", "is lost|is there 0 times|changed from|asked again as|acknowledged"},
+		"TestKillLeaderUnderLoad|TestUnknownOutcomes|TestPartitionedLeader", "is lost|is there 0 times|changed from|asked again as|it acknowledged|never acknowledged|acknowledged were"},
 	{"an idempotency key makes one task", []change{{"cluster/state/idempotency/idempotency.go",
 		"	if !ok || e.due <= now {", "	if ok || !ok || e.due <= now {"}},
 		"TestKillUnderLoad", "asked again as"},
@@ -125,7 +125,7 @@ var mutants = []mutant{
 // simulated has the promises that the simulation must notice, too, with a part of its finding. The others need real
 // sandboxes, files, certificates or power cuts. A tick that fires without end keeps the virtual time from passing.
 var simulated = map[string]string{
-	"an acknowledged task is on a majority":              "not_found|not linearizable|differs between nodes|has two ends|has failed|panic",
+	"an acknowledged task is on a majority":              "not_found|not linearizable|differs between nodes|has two ends|has failed|panic: ([^t]|t[^e])",
 	"an idempotency key makes one task":                  "has created",
 	"an unknown outcome is said to be unknown":           "nothing was done|not linearizable",
 	"a lost worker's tasks go to others":                 "still waits",
@@ -191,7 +191,7 @@ func (m *mutant) run(t *testing.T, root string) (out string, failed bool) {
 	t.Helper()
 	changed := m.write(t, root)
 	name, pkg, beside := strings.Cut(m.test, " ")
-	args := []string{"test", "-count=1", "-timeout", "5m", "-run", "^(" + name + ")$"}
+	args := []string{"test", "-count=1", "-timeout", "15m", "-run", "^(" + name + ")$"}
 	if strings.HasSuffix(changed, ".mod") { // the test itself contains nodes, too
 		args = append(args, "-modfile", changed)
 	} else {

@@ -76,6 +76,7 @@ func TestSimulation(t *testing.T) {
 
 func runChild(t *testing.T, seed uint64) (counts map[string]int) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSimulation$", "-test.timeout=10m",
+		"-test.v", // prints findings at once, so that a later panic does not lose them
 		"-seed", strconv.FormatUint(seed, 10), "-length", length.String(), fmt.Sprint("-logs=", *showLogs))
 	cmd.Env = append(os.Environ(), childEnv+"="+fastTempDir(t), "GOTRACEBACK=all", "GOMAXPROCS=1", "GOGC=400")
 	out, err := cmd.CombinedOutput()
