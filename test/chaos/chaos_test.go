@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -108,9 +109,27 @@ func foundForTraffic(t *testing.T, c *testnode.Cluster) {
 	}
 }
 
+// deleteUnusedKeys makes room for another key for secrets. Random rotations can have reached the limit.
+func deleteUnusedKeys(t *testing.T, c *windrow.Client) {
+	t.Helper()
+	testnode.Poll(t, "the unused keys to be deleted", func() error {
+		list, err := c.SecretsKeys.List(t.Context())
+		if err != nil {
+			return err
+		}
+		for _, key := range list.Keys {
+			if key.ID != list.Active && key.Secrets == 0 {
+				err = errors.Join(err, c.SecretsKeys.Delete(t.Context(), key.ID))
+			}
+		}
+		return err
+	})
+}
+
 // restoreOwnBackup replaces the state that the random requests have left by its backup.
 func restoreOwnBackup(t *testing.T, c *testnode.Cluster) {
 	t.Helper()
+	deleteUnusedKeys(t, c.Client())
 	file := filepath.Join(t.TempDir(), "backup")
 	steps := [][]string{
 		{"cluster", "secrets-key", "rotate"}, // gives the keys to servers whose disk was replaced
