@@ -94,7 +94,10 @@ func always(end int) []layer {
 		{LayerParentDeath, func() error {
 			return unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)
 		}},
-		{LayerDescriptors, func() error { return errors.Join(closeFrom(end), leaveTerminal()) }},
+		{LayerDescriptors, func() error {
+			closeFrom(end)
+			return leaveTerminal()
+		}},
 	}
 }
 
@@ -157,11 +160,10 @@ func yieldCPU() error {
 // closeFrom closes inherited descriptors that the process must not have. It
 // keeps those that the Go runtime has opened since, which are marked
 // close-on-exec.
-func closeFrom(end int) error {
+func closeFrom(end int) {
 	for fd := end; fd < 1024; fd++ {
 		closeInherited(fd)
 	}
-	return nil
 }
 
 func closeInherited(fd int) {

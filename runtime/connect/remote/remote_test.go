@@ -232,7 +232,7 @@ func TestServe_leavesTheStreamOpenForASlowGuest(t *testing.T) {
 			_, err := io.WriteString(guest, "unread")
 			return err
 		})
-		defer near.Close()
+		defer func() { _ = near.Close() }()
 		select {
 		case <-time.After(time.Hour):
 		case <-near.far:
