@@ -29,7 +29,7 @@ type change struct{ file, old, new string }
 var mutants = []mutant{
 	{"an acknowledged task is on the disk", []change{{"cluster/raftstore/disk.go",
 		"BoltOptions: options,", "BoltOptions: options, NoSync: true,"}},
-		"TestPowerLoss", "acknowledged tasks number|waited|but the log ends at|the log is damaged"},
+		"TestPowerLoss", "acknowledged tasks number|waited|but the log ends at"},
 	{"an acknowledged task is on a majority", []change{{"github.com/hashicorp/raft//commitment.go",
 		"quorumMatchIndex := matched[(len(matched)-1)/2]", "quorumMatchIndex := matched[len(matched)-1]"}},
 		"TestKillLeaderUnderLoad|TestUnknownOutcomes|TestPartitionedLeader", "is lost|is there 0 times|changed from|asked again as|it acknowledged|never acknowledged|acknowledged were"},

@@ -83,7 +83,7 @@ func (w workload) streams() []stream {
 		return func(ctx context.Context, n int) error { return w.call(ctx, task, strconv.Itoa(factor*n), n) }
 	}
 	return []stream{
-		{"batches of Wasm programs", time.Second, w.batch},
+		{"batches of Wasm programs", 500 * time.Millisecond, w.batch},
 		{"Python tasks", 100 * time.Millisecond, multiplies("mixed.double", 2)},
 		{"requests through a connection", 500 * time.Millisecond, multiplies("mixed.fetch", 1)},
 		{"durable functions", time.Second, multiplies("mixed.durable", 4)},
