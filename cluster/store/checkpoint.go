@@ -92,7 +92,6 @@ func (s *Store) write(g *generation) (w Written, err error) {
 	s.mu.Unlock()
 	s.sweep.head = sw.head
 	s.deleted.Add(int64(sw.tasks))
-	s.swept.Store(m.time)
 	s.sweep.next.Store(next)
 	return w, nil
 }

@@ -88,18 +88,19 @@ func parseListKey(key []byte) (listAt, error) {
 }
 
 // NextExpiry returns the machine's time in Unix nanoseconds at which the first
-// task on disk may be deleted. It returns 0 if there is none or the time has
-// passed. An idle leader advances the machine's time to it.
+// task on disk may be deleted. It returns 0 if there is none, or once an entry has
+// reached that time: the next checkpoints then delete it without further entries.
+// An idle leader advances the machine's time to it.
 func (s *Store) NextExpiry() int64 {
 	m := s.sweep.next.Load()
-	if m == never || m <= s.swept.Load()/minute {
+	if m == never || m <= s.appliedTime.Load()/minute {
 		return 0
 	}
 	return m * minute
 }
 
 // HasExpired reports whether expired records are still on disk. The store deletes them in the background.
-func (s *Store) HasExpired() bool { return s.sweep.due(s.swept.Load()) }
+func (s *Store) HasExpired() bool { return s.sweep.due(s.appliedTime.Load()) }
 
 // due reports whether anything can be deleted at a time.
 func (s *sweeper) due(now int64) bool { return s.next.Load() <= now/minute }

@@ -111,6 +111,18 @@ func TestExpiry_deletesOnceItsMinuteHasPassed(t *testing.T) {
 	}
 }
 
+// A leader backs off from a timer that stays due, and that delays all other timers.
+func TestNextExpiry_doesNotWaitForACheckpoint(t *testing.T) {
+	s := mustOpen(t, small(t.TempDir()))
+	finish(s, 0, minute, 0, 1)
+	mustCheckpoint(t, s)
+	s.Begin()
+	s.Applied(s.AppliedIndex()+1, 1, s.NextExpiry())
+	if got := s.NextExpiry(); got != 0 {
+		t.Errorf("the store still asks for an entry at %d s", got/sec)
+	}
+}
+
 func TestExpiry_earlierListsMayComeLater(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	finish(s, 0, 1000*minute, 0, 1)

@@ -112,7 +112,7 @@ func (s *Store) readState() error {
 	s.appliedTerm.Store(m.term)
 	s.durable.Store(m.index)
 	s.last = m
-	s.swept.Store(m.time)
+	s.appliedTime.Store(m.time)
 	s.trimOrWarn() // verification has read all pages
 	return nil
 }

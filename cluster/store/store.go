@@ -80,8 +80,8 @@ type Store struct {
 	values  largeValues
 	// flushing is what WaitIdle knows about Badger's flushes.
 	flushing memtableFlush
-	// swept is the machine time of the last checkpoint, for NextExpiry.
-	swept atomic.Int64
+	// appliedTime is the machine's time after the last entry.
+	appliedTime atomic.Int64
 }
 
 var _ keys.Sink = (*Store)(nil)
@@ -155,6 +155,7 @@ func (s *Store) Publish(index, term uint64, now int64) {
 	})
 	s.applied.Store(index)
 	s.appliedTerm.Store(term)
+	s.appliedTime.Store(now)
 	s.askDirty()
 	if first {
 		signal(s.wake)
