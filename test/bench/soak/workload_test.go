@@ -52,8 +52,9 @@ func (s stream) run(ctx context.Context, t *testing.T) {
 		work.Go(func() {
 			limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
 			defer cancel()
+			begun := time.Now()
 			if err := s.do(limited, n); err != nil {
-				t.Errorf("%s, number %d: %v", s.name, n, err)
+				t.Errorf("%s, number %d, after %s: %v", s.name, n, time.Since(begun).Round(time.Second), err)
 			}
 		})
 	}
@@ -124,7 +125,10 @@ func (w workload) batch(ctx context.Context, n int) error {
 		want[id] = string(calls[i].Input)
 	}
 	for task, err := range w.c.Tasks.Results(ctx, ids) {
-		if err := errors.Join(err, checkResult(&task, want[task.ID])); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := checkResult(&task, want[task.ID]); err != nil {
 			return err
 		}
 		delete(want, task.ID)
