@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # newcomer.sh tests the README. It clones the repository, runs the commands in
-# the sections that a new user reads first, and prints the duration of each
-# step. Only the ports differ, so that it can run beside a node.
+# the sections that a new user reads first, checks their output, and prints the
+# duration of each step. Only the ports differ, so that it can run beside a node.
 #
 #   newcomer.sh         uses existing build caches
 #   newcomer.sh -cold   starts with an empty build cache
@@ -77,6 +77,7 @@ step() {
 	spent
 	took=$(((ended - begun) / 1000000))
 	total=$((total + took))
+	cat "$place/out" >>"$place/printed"
 	tail -n 4 "$place/out" | cut -c 1-150
 	steps+=("$(printf '%8s s %8s s  %s' "$(seconds $took)" "$(seconds $((worked_so_far - worked)))" "$name")")
 }
@@ -118,6 +119,14 @@ while IFS= read -r line; do
 	*) step "$command" bash -euo pipefail -c "$command" ;;
 	esac
 done < <(commands "Two commands" && commands "Run a workflow on a cluster" && commands "Write tasks in Python")
+
+# Code blocks without a language show output.
+while IFS= read -r line; do
+	if ! grep -qF -- "$line" "$place/printed"; then
+		echo "newcomer: the README shows $line, but no command has printed it"
+		exit 1
+	fi
+done < <(awk '/^```/{ code = !code; output = code && $0 == "```"; next } output' README.md)
 
 printf '\n%10s %10s\n' took worked
 printf '%s\n' "${steps[@]}"
