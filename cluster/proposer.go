@@ -312,17 +312,28 @@ func (n *Node) Propose(ctx context.Context, cmd []byte) (command.Result, uint64,
 	return c.results[0], c.index, nil
 }
 
-// ProposeAll works like Propose for several commands. They share a log entry in
-// the given order, and must fit into one.
-func (n *Node) ProposeAll(ctx context.Context, cmds [][]byte) ([]command.Result, uint64, error) {
-	if len(cmds) == 0 {
-		return nil, n.AppliedIndex(), nil
+// ProposeAsLeader appends decisions of a leader to the log. They share an entry in the given
+// order, and must fit into one. They are only valid in the current term, so it
+// returns ErrNoLeader instead of passing them to the next leader. That one may have decided
+// otherwise, for example that a worker's session continues.
+func (n *Node) ProposeAsLeader(ctx context.Context, cmds [][]byte) ([]command.Result, error) {
+	c, err := newCall(cmds)
+	if err != nil || len(cmds) == 0 {
+		return nil, err
 	}
-	c, err := n.propose(ctx, cmds)
-	if err != nil {
-		return nil, 0, err
+	l, changed := n.Leadership()
+	for term := l.Term; l.Self && l.Term == term; l, changed = n.Leadership() {
+		switch err := n.proposer.propose(ctx, c); {
+		case err == nil:
+			return c.results, nil
+		case !errors.Is(err, ErrNotLeader):
+			return nil, err
+		}
+		if err := n.waitLeader(ctx, changed); err != nil { // a transfer of the leadership can still fail
+			return nil, err
+		}
 	}
-	return c.results, c.index, nil
+	return nil, fmt.Errorf("%w: %w", command.ErrNoLeader, ErrNotLeader)
 }
 
 func (n *Node) propose(ctx context.Context, cmds [][]byte) (*call, error) {

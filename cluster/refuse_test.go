@@ -37,11 +37,11 @@ func TestCheckKeepsForwardedCommandsOut(t *testing.T) {
 		for _, cmd := range want.cmds {
 			raw = append(raw, []byte(cmd))
 		}
-		results, _, err := from.ProposeAll(within(t), raw)
+		done, err := from.propose(within(t), raw)
 		if err != nil {
 			t.Fatalf("%v: %v", want.cmds, err)
 		}
-		for i, r := range results {
+		for i, r := range done.results {
 			if r.Code != want.codes[i] {
 				t.Errorf("%s came to %+v", want.cmds[i], r)
 			}

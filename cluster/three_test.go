@@ -149,6 +149,17 @@ func TestReadYourWritesAnywhere(t *testing.T) {
 	}
 }
 
+func TestProposeAsLeader_neverForwards(t *testing.T) {
+	c := mustCluster(t, 3, Config{})
+	if _, err := c.follower().ProposeAsLeader(within(t), [][]byte{[]byte("late")}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("a server that does not lead got %v", err)
+	}
+	c.leader().mustPropose("current")
+	if got := c.same(); !slices.Equal(got, []string{"current"}) {
+		t.Errorf("the log has %q", got)
+	}
+}
+
 func TestLeaderStops(t *testing.T) {
 	c := mustCluster(t, 3, Config{})
 	c[0].mustPropose("before")

@@ -20,6 +20,9 @@ func (t *term) attach(ctx context.Context, h *workerproto.Hello) (*conn, error) 
 	}
 	defer t.giveTurn(h.Worker)
 	v, open := t.openOf(h.Worker)
+	if open && h.Incarnation < v.Incarnation { // the network has delayed this hello, and the newer session may be running tasks
+		return nil, workerproto.ErrBusy
+	}
 	set := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 	if !open || v.Incarnation != h.Incarnation || !slices.Equal(set(v.Namespaces), set(h.Namespaces)) { // its certificate may allow fewer now
 		id, err := t.open(ctx, h, v.Session)

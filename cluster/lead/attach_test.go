@@ -395,6 +395,19 @@ func TestLostWorkerCostsADelivery(t *testing.T) {
 	})
 }
 
+func TestDelayedHelloLeavesANewerSession(t *testing.T) {
+	rigged(t, func(t *testing.T, c *cluster) {
+		h := attachHand(t, c, "w", 1)
+		delayed := h.hello
+		h.hello.Incarnation++
+		h.attach()
+		if _, err := c.Connect(t.Context(), &delayed); !errors.Is(err, workerproto.ErrBusy) {
+			t.Errorf("the delayed hello got %v", err)
+		}
+		h.limit(1, 1)
+	})
+}
+
 func TestFollowerDoesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -76,8 +76,7 @@ func (p LeaderProposer) Propose(ctx context.Context, cmds ...command.Command) ([
 		}
 		raw[i] = command.Encode(c)
 	}
-	results, _, err := p.s.cluster.ProposeAll(ctx, raw)
-	return results, err
+	return p.s.cluster.ProposeAsLeader(ctx, raw)
 }
 
 // AskLeader lets the leader answer a call, unless this node leads.

@@ -35,8 +35,8 @@ type Conn interface {
 // Hello is the first message of a worker.
 type Hello struct {
 	Worker string // permanent name: the node's id
-	// Incarnation is new for each session that the worker wants. A live session
-	// of the same incarnation is resumed. An older one is ended.
+	// Incarnation increases with each session that the worker wants. A live session
+	// of the same incarnation is resumed. An older one is ended, and a newer one stays.
 	Incarnation uint64
 	Queues      []string // empty: all
 	Labels      []string // "key=value", sorted
