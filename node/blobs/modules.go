@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -29,6 +30,7 @@ type Modules struct {
 
 // NewModules returns an empty cache of the modules in a store.
 func NewModules(blobs *Store, limits module.Limits) *Modules {
+	limits.ModuleBytes = math.MaxInt32 // the configured size limits uploads, and must not stop what was accepted
 	return &Modules{blobs: blobs, limits: limits, known: map[string]*knownModule{}, loading: map[string]chan struct{}{}}
 }
 

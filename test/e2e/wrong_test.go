@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
@@ -117,5 +118,19 @@ func TestWrongModules(t *testing.T) {
 	}
 	if a := n.Do("GET", "/v1/modules/wrong", nil); a.Status != 404 {
 		t.Errorf("a wrong module is there: %s", a.Body)
+	}
+}
+
+func TestMaxModule_doesNotStopStoredModules(t *testing.T) {
+	t.Parallel()
+	cluster := inprocess.NewCluster(t, 1, "--role", "server")
+	cluster.AddWorker("--max-module", "1MiB")
+	c := cluster.Client()
+	if _, _, err := c.Modules.PushFile(t.Context(), "caller", sharedGuest(t)); err != nil {
+		t.Fatal(err)
+	}
+	got, err := c.Tasks.SubmitWait(t.Context(), wire.Call{Task: "caller.post", Input: []byte(`{"Connection": "missing", "Path": "/"}`)})
+	if err != nil || got.Error == nil || got.Error.Type != "no_connection" {
+		t.Errorf("the task must run until it needs its connection: %+v, %v", got, err)
 	}
 }

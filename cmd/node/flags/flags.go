@@ -49,7 +49,7 @@ func New() *pflag.FlagSet {
 	f.StringSlice("queues", nil, "queues that this node's worker serves (default all)")
 	f.StringSlice("labels", nil, "labels of this node's worker, key=value")
 	f.String("max-timeout", "24h", "longest timeout of an attempt")
-	f.String("max-module", "64MiB", "largest module")
+	f.String("max-module", "64MiB", "largest module that can be uploaded")
 	f.Int("module-limits", 1, "multiplier for the limits on functions, types and compile time of a module, 1 to 100; the same on all nodes")
 	f.String("max-memory", "2GiB", "highest memory limit of an attempt")
 	f.String("max-value", "64MiB", "largest input and result")
