@@ -150,7 +150,7 @@ func TestFunction_needsNoSetupOfKeys(t *testing.T) {
 	}
 	t.Run("only another server has one", func(t *testing.T) {
 		t.Parallel()
-		first := start(inprocess.New(t, "--role", "server"))
+		first := start(inprocess.New(t, "--role", "server", "--secrets-key-file", testnode.SecretsKey(t)))
 		run(t, start(inprocess.New(t, "--join", first.RaftAddr)), "a")
 	})
 	t.Run("no server has one, and then it is lost", func(t *testing.T) {

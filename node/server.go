@@ -99,11 +99,16 @@ func (n *Node) observers() []*replica.Observer {
 
 func (n *Node) openCluster(context.Context) (err error) {
 	var machine resources.Machine
+	n.keys = keys.NewManager(n.server, n.secrets, n.folder.Path())
 	n.cluster, err = n.server.Start(cluster.Config{
 		Folder: n.folder, RaftAddr: n.cfg.AdvertiseRaft, HTTPAddr: n.cfg.httpAddr(), Role: n.cfg.Role, Program: n.cfg.Release,
 		Join: n.cfg.Join, BootstrapExpect: n.cfg.BootstrapExpect, Resolve: n.resolve, Explain: n.explain,
 		Usage: func() cluster.Usage { return machine.Usage(n.disk) }, ClockJumped: n.leader.ClockChanged,
 		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes, TimeoutFactor: n.parts.TimeoutFactor,
+		CatchUp: func(ctx context.Context) {
+			n.keys.CatchUp(ctx, n.otherServers())
+			n.server.FetchMissingBlobs(ctx)
+		},
 	})
 	if err != nil {
 		return err
@@ -117,9 +122,9 @@ func (n *Node) openCluster(context.Context) (err error) {
 // them get an error and try again.
 func (n *Node) openServices(ctx context.Context) (err error) {
 	n.net.HandleCall(callObserved, n.taskReader().answerObserved)
-	n.keys = keys.NewManager(n.server, n.secrets, n.folder.Path())
+	n.keys.Serve()
 	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer,
-		hostcalls.Peers{CanReference: n.scopes.CanReference, Others: n.otherServers, RotateSecretsKey: n.keys.RotateSecretsKey})
+		hostcalls.Peers{CanReference: n.scopes.CanReference, Others: n.otherServers, RotateSecretsKey: n.keys.RotateSecretsKey, LacksKeys: n.keys.LacksKeys})
 	n.hostCalls = n.calls
 	n.drains = append(n.drains, n.calls.Drain)
 	cfg := backups.Config{Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Release: n.cfg.Release, Cluster: n.folder.Cluster}

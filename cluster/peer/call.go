@@ -223,10 +223,20 @@ func (n *Net) serveCalls(ctx context.Context, s Stream) {
 		turns <- struct{}{}
 		work.Go(func() {
 			defer func() { <-turns }()
+			ctx, end := q.context(ctx)
+			defer end() // handlers can wait for this to know that their reply is sent
 			body, err := n.answer(ctx, q, who)
 			_ = s.Send(writeReply(q.id, body, err)) // Recv reports a broken stream
 		})
 	}
+}
+
+// context returns the context for the handler of a request.
+func (q request) context(parent context.Context) (context.Context, context.CancelFunc) {
+	if q.limit > 0 {
+		return context.WithTimeout(parent, q.limit)
+	}
+	return context.WithCancel(parent)
 }
 
 func (n *Net) answer(ctx context.Context, q request, who identity) ([]byte, error) {
@@ -238,11 +248,6 @@ func (n *Net) answer(ctx context.Context, q request, who identity) ([]byte, erro
 	}
 	if err := n.permit(q.method, who); err != nil {
 		return nil, err
-	}
-	if q.limit > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, q.limit)
-		defer cancel()
 	}
 	body, err := handle(ctx, q.body)
 	if err == nil && len(body) > MaxFrame-replyHeader {

@@ -157,7 +157,7 @@ func (s *Service) Examine(r *doctor.Report) {
 		r.Add(wire.SeverityError, "backup", fix, "The last scheduled backup is from %s.", last.Format(time.DateTime))
 	}
 	if missing := s.missing.Load(); missing > 0 {
-		r.Add(wire.SeverityError, "backup", "Start all servers, and upload missing modules again. Keep the older backups as long as you need these blobs.",
+		r.Add(wire.SeverityError, "backup", "Start all servers, then upload missing modules again. Keep the older backups as long as you need these blobs.",
 			"The last scheduled backup lacks %d blobs that no server had. So older backups are no longer deleted.", missing)
 	}
 }

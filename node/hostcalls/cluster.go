@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -26,6 +27,7 @@ type clusterCalls struct {
 	submitter *submit.Submitter
 	secrets   *secret.Store
 	aws       *aws.Protocol
+	lacksKeys func() bool
 }
 
 // errNotCurrent refuses an attempt that was given up.
@@ -38,10 +40,33 @@ func (c clusterCalls) attempt(task queue.ID, fence queue.Fence) (queue.View, boo
 	return t, ok && !fence.IsZero() && t.Fence == fence
 }
 
+// maxLag limits the wait for an assignment. A server that is cut off, removed or far behind
+// must let the worker try the next one.
+const maxLag = time.Second
+
+// sync waits until this server has applied an assignment, and can read at a level of consistency.
+func (c clusterCalls) sync(ctx context.Context, fence queue.Fence, level endpoint.Consistency) error {
+	node := c.server.Cluster()
+	if fence.Index > c.server.Index() {
+		limited, cancel := context.WithTimeout(ctx, maxLag)
+		defer cancel()
+		if node.WaitIndex(limited, fence.Index) != nil {
+			return capability.ErrUnavailable
+		}
+	}
+	if node.Complete() != nil && c.lacksKeys() { // it is about to fetch them
+		return capability.ErrUnavailable
+	}
+	if _, err := c.server.Sync(ctx, fence.Index, level); err != nil {
+		return capability.ErrUnavailable
+	}
+	return nil
+}
+
 // syncedAttempt works like attempt, but first waits until this server has applied the assignment.
 func (c clusterCalls) syncedAttempt(ctx context.Context, task queue.ID, fence queue.Fence, level endpoint.Consistency) (queue.View, error) {
-	if _, err := c.server.Sync(ctx, fence.Index, level); err != nil {
-		return queue.View{}, capability.ErrUnavailable
+	if err := c.sync(ctx, fence, level); err != nil {
+		return queue.View{}, err
 	}
 	if t, ok := c.attempt(task, fence); ok {
 		return t, nil
@@ -83,8 +108,8 @@ func (c clusterCalls) SaveCheckpoint(ctx context.Context, task queue.ID, fence q
 // Checkpoint implements capability.Cluster.
 func (c clusterCalls) Checkpoint(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error) {
 	// This server must have applied what earlier attempts have saved.
-	if _, err := c.server.Sync(ctx, fence.Index, endpoint.Linearizable); err != nil {
-		return nil, capability.ErrUnavailable
+	if err := c.sync(ctx, fence, endpoint.Linearizable); err != nil {
+		return nil, err
 	}
 	value, current, err := c.server.TaskCheckpoint(task, fence)
 	switch {

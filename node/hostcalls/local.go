@@ -56,7 +56,7 @@ type Local struct {
 func NewLocal(s *server.Server, submitter *submit.Submitter, secrets *secret.Store, guard, public egress.Guard, tracer *tracing.Tracer, peers Peers) *Local {
 	options := connect.Options{Guard: guard, Log: connect.QuietLog(s.Log)}
 	l := &Local{
-		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options)},
+		cluster: clusterCalls{server: s, submitter: submitter, secrets: secrets, aws: aws.New(options), lacksKeys: peers.LacksKeys},
 		server:  s, secrets: secrets, tracer: tracer, http: capability.NewHTTP(guard, public), sessions: connect.NewLimit(sessionLimit()), public: public,
 	}
 	l.calls = &capability.Server{Cluster: l.cluster, Settings: l.cluster, Workflows: workflowCalls{l.cluster}, API: l, HTTP: l.http, Log: s.Log,
@@ -207,7 +207,7 @@ func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
 		if !l.relayed.begin(q.Fence) {
 			return nil, &peer.Error{Code: codeRetry, Message: "the server is stopping"}
 		}
-		defer l.relayed.end(q.Fence)
+		context.AfterFunc(ctx, func() { l.relayed.end(q.Fence) }) // once the reply is sent
 	}
 	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
 	if again {
@@ -225,8 +225,8 @@ func (l *Local) checkScope(ctx context.Context, q *worker.HostCall) error {
 	if scope == nil {
 		return nil
 	}
-	if _, err := l.server.Sync(ctx, q.Fence.Index, endpoint.Stale); err != nil {
-		return capability.ErrUnavailable
+	if err := l.cluster.sync(ctx, q.Fence, endpoint.Stale); err != nil {
+		return err
 	}
 	if t, ok := l.cluster.attempt(q.ID, q.Fence); !ok || !scope.Allows(t.Spec.Namespace) {
 		return errNotCurrent

@@ -29,6 +29,8 @@ var errNoRecordKey = errors.New("this server lacks the key that encrypts it: sta
 
 // Peers is what host calls need of other nodes.
 type Peers struct {
+	// LacksKeys reports whether secrets are encrypted with a key that this server does not have.
+	LacksKeys func() bool
 	// CanReference reports whether the worker that has made a call may name a blob.
 	CanReference func(ctx context.Context, digest string) bool
 	// Others returns the addresses of the other servers.

@@ -23,6 +23,8 @@ type keyChange struct {
 	Add    []string `json:"add,omitempty"`    // lines of a key file
 	Remove string   `json:"remove,omitempty"` // id of a key
 	Give   []string `json:"give,omitempty"`   // ids of keys that the caller lacks
+	// OnlyStored limits Give to the keys in the data directory.
+	OnlyStored bool `json:"only_stored,omitempty"`
 }
 
 // keyAnswer is the answer of a server.
@@ -51,7 +53,14 @@ func (m *Manager) changeKeys(c *keyChange) (*keyAnswer, error) {
 			return nil, err
 		}
 	}
-	return &keyAnswer{IDs: m.secrets.Keys.IDs(), Given: m.secrets.Keys.Lines(c.Give...)}, nil
+	from := m.secrets.Keys
+	if c.OnlyStored {
+		var err error
+		if from, err = storedKeys(m.file); err != nil {
+			return nil, err
+		}
+	}
+	return &keyAnswer{IDs: m.secrets.Keys.IDs(), Given: from.Lines(c.Give...)}, nil
 }
 
 // changeKeyFile changes the keys in the data directory, and then those in memory. It never writes

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -28,7 +29,7 @@ const FileName = "secrets.key"
 
 // Load reads the keys that encrypt secrets: those of --secrets-key-file, and those in the
 // data directory. Without that option, a new node that is a cluster of its own creates one.
-// Servers that join others get their keys from people or by a rotation.
+// Servers that join others get their keys from people or from the other servers.
 func Load(dataDir, file string, newCluster bool) (*keyring.Keyring, error) {
 	own := filepath.Join(dataDir, FileName)
 	if file == "" && newCluster {
@@ -66,13 +67,40 @@ type Manager struct {
 	rotating sync.Mutex // held while this server changes the keys of all servers
 }
 
-// NewManager returns the manager of a started server, and answers those of other servers.
+// NewManager returns the manager of a server.
 func NewManager(s *server.Server, secrets *secret.Store, dataDir string) *Manager {
-	m := &Manager{server: s, secrets: secrets, file: filepath.Join(dataDir, FileName)}
-	s.Net.HandleCall(callKeyFile, m.answerKeyFile)
-	s.Net.HandleCall(callSecretsKey, m.answerSecretsKey)
-	return m
+	return &Manager{server: s, secrets: secrets, file: filepath.Join(dataDir, FileName)}
 }
+
+// Serve answers the managers of other servers. The server must have started.
+func (m *Manager) Serve() {
+	m.server.Net.HandleCall(callKeyFile, m.answerKeyFile)
+	m.server.Net.HandleCall(callSecretsKey, m.answerSecretsKey)
+}
+
+// askWithin limits how long one server can delay CatchUp.
+const askWithin = 3 * time.Second
+
+// CatchUp fetches the keys that this server lacks from the data directories of other servers, given by their Raft addresses.
+// It leaves out keys that are only in a --secrets-key-file, because people use that to keep them apart from the data.
+func (m *Manager) CatchUp(ctx context.Context, others []string) {
+	for i := 0; i < len(others) && m.LacksKeys(); i++ {
+		limited, cancel := context.WithTimeout(ctx, askWithin)
+		a, err := m.changeKeysOf(limited, &wire.Node{RaftAddr: others[i]}, &keyChange{Give: m.missing(), OnlyStored: true})
+		cancel()
+		if err == nil {
+			_, err = m.changeKeys(&keyChange{Add: a.Given})
+		}
+		if err != nil {
+			m.server.Log.Warn("failed to fetch keys for secrets", "from", others[i], "err", err)
+		}
+	}
+}
+
+// LacksKeys reports whether this server lacks a key that the cluster uses.
+func (m *Manager) LacksKeys() bool { return len(m.missing()) > 0 }
+
+func (m *Manager) missing() []string { return slices.DeleteFunc(m.needed(), m.Has) }
 
 // Has reports whether this server has the key with an id.
 func (m *Manager) Has(id string) bool { return m.secrets.Keys.Has(id) }
@@ -82,11 +110,12 @@ func (m *Manager) InUse() []string { return slices.Sorted(maps.Keys(m.secretsByK
 
 // Examine reports the keys that this server needs and lacks.
 func (m *Manager) Examine(r *doctor.Report) {
-	for _, id := range m.needed() {
-		if !m.Has(id) {
-			r.Add(wire.SeverityError, "secrets", "Run windrow cluster secrets-key rotate, which gives all servers the same keys.",
-				"The node lacks the key %s for secrets.", id)
-		}
+	fix := "Restart the node with a --secrets-key-file that contains the key."
+	if l, _ := m.server.Cluster().Leadership(); l.ID != "" {
+		fix = "Run windrow cluster secrets-key rotate, which gives all servers the same keys."
+	}
+	for _, id := range m.missing() {
+		r.Add(wire.SeverityError, "secrets", fix, "The node lacks the key %s for secrets.", id)
 	}
 }
 

@@ -143,7 +143,7 @@ func (m *Manager) needed() []string {
 // was replaced. If no server has a key, it is lost, and the secrets must be set again. That needs
 // a new key, so the rotation continues.
 func (m *Manager) fetchKeys(ctx context.Context, servers []wire.Node) error {
-	lacks := slices.DeleteFunc(m.needed(), m.secrets.Keys.Has)
+	lacks := m.missing()
 	for i := 0; i < len(servers) && len(lacks) > 0; i++ {
 		a, err := m.changeKeysOf(ctx, &servers[i], &keyChange{Give: lacks})
 		if err != nil {

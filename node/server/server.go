@@ -53,7 +53,6 @@ func (s *Server) Start(cfg cluster.Config) (_ *cluster.Node, err error) {
 	cfg.Check = s.check
 	cfg.Version, cfg.Running = state.Version, func() uint32 { return s.Machine().Version() }
 	cfg.Ready = func() bool { return len(s.MissingBlobs()) == 0 }
-	cfg.CatchUp = s.fetchMissingBlobs
 	cfg.NoSpace = func() { s.Store().ReleaseReserve() }
 	if s.cluster, err = cluster.Start(cfg); err != nil {
 		return nil, fmt.Errorf("start the cluster node: %w", err)
@@ -110,8 +109,8 @@ func (s *Server) Ready() error {
 	return s.Store().Health()
 }
 
-// fetchMissingBlobs tries each blob once, because one that no server has must not keep this server from becoming ready.
-func (s *Server) fetchMissingBlobs(ctx context.Context) {
+// FetchMissingBlobs tries each blob once, because one that no server has must not keep this server from becoming ready.
+func (s *Server) FetchMissingBlobs(ctx context.Context) {
 	for _, digest := range s.MissingBlobs() {
 		if err := s.Blobs.Fetch(ctx, digest); err != nil && ctx.Err() != nil {
 			return

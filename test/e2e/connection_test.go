@@ -107,3 +107,32 @@ func TestConnections(t *testing.T) {
 		t.Errorf("the other system was asked %d times", n)
 	}
 }
+
+// A removed server still answers workers, but never learns of their new tasks.
+func TestConnections_avoidAServerThatLagsBehind(t *testing.T) {
+	t.Parallel()
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ok") }))
+	defer s.Close()
+	cluster := inprocess.NewCluster(t, 3, "--role", "server", "--egress-allow", "127.0.0.1")
+	cluster.AddWorker()
+	c, ctx := cluster.Leader().Client(), t.Context()
+	if _, err := c.Connections.Put(ctx, "api", wire.ConnectionSettings{BaseURL: s.URL}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := c.Modules.PushFile(ctx, "caller", sharedGuest(t)); err != nil {
+		t.Fatal(err)
+	}
+	post := func() {
+		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "caller.post", Input: []byte(`{"Connection": "api", "Path": "/"}`)})
+		if err != nil || string(got.Result) != `"ok"` {
+			t.Fatalf("%+v, %v", got, err)
+		}
+	}
+	post() // the worker compiles the module
+	if err := c.Cluster.RemoveNode(ctx, cluster.ID(cluster.Follower())); err != nil {
+		t.Fatal(err)
+	}
+	for range 12 { // a third try the removed server first
+		post()
+	}
+}

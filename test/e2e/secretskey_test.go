@@ -171,11 +171,8 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 	}
 	lost.Start()
 	c.WaitCaughtUp(lost)
-	if err := put(lost.Client(), "b"); err == nil || !strings.Contains(err.Error(), "windrow cluster secrets-key rotate") {
-		t.Errorf("a server without the active key encrypts: %v", err)
-	}
-	mustCLI(t, c.Nodes, "cluster", "secrets-key", "rotate")
-	if err := put(lost.Client(), "b"); err != nil {
-		t.Error(err)
+	testnode.Poll(t, "the new server to fetch the active key", func() error { return put(lost.Client(), "b") })
+	if keys, err = lost.Client().SecretsKeys.List(t.Context()); err != nil || keys.Keys[0].ID != keys.Active || keys.Keys[0].Secrets != 2 {
+		t.Errorf("the active key must encrypt both secrets: %+v, %v", keys, err)
 	}
 }

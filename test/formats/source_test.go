@@ -61,14 +61,18 @@ func (s *source) addConstants(to facts, path, prefix string) {
 	}
 }
 
-// addCallNames adds the names of the calls between nodes.
+// addCallNames adds the names of the calls and streams between nodes.
 func (s *source) addCallNames(to facts) {
 	for _, p := range s.packages {
 		scope := p.Types.Scope()
 		for _, name := range scope.Names() {
 			c, ok := scope.Lookup(name).(*types.Const)
-			if ok && c.Val().Kind() == constant.String && strings.HasPrefix(strings.ToLower(name), "call") {
+			switch {
+			case !ok || c.Val().Kind() != constant.String:
+			case strings.HasPrefix(strings.ToLower(name), "call"):
 				to.add("call %s", c.Val().ExactString())
+			case name == "Kind" || strings.HasPrefix(name, "stream"):
+				to.add("stream %s", c.Val().ExactString())
 			}
 		}
 	}
@@ -118,6 +122,9 @@ func TestFormats(t *testing.T) {
 			records.shapeOf(u.typ)
 		}
 	}
+	for _, name := range []string{"Kind", "Continuation"} { // of durable functions
+		records.shapeOf(s.byPath["runtime/record"].Types.Scope().Lookup(name).Type())
+	}
 	for fact := range commands.facts {
 		delete(records.facts, fact) // both have the same version
 	}
@@ -133,12 +140,16 @@ func TestFormats(t *testing.T) {
 		}
 	}
 	s.addCallNames(messages.facts)
-	s.addConstants(messages.facts, "runtime/connect/remote", "frame")
+	s.addConstants(messages.facts, "cluster/peer", "Code")
+	s.addConstants(messages.facts, "node/hostcalls", "code")
 	s.addConstants(messages.facts, "runtime/frame", "Code")
 	s.addConstants(messages.facts, "runtime/worker", "Code")
 	s.addConstants(messages.facts, "runtime/worker", "Op")
-	messages.shapeOf(s.byPath["runtime/record"].Types.Scope().Lookup("Kind").Type())
 	compare(t, "json", description{s.version("cluster/peer", "protocol"), messages.facts}, mayGrow)
+
+	relay := facts{}
+	s.addConstants(relay, "runtime/connect/remote", "frame")
+	compare(t, "relay", description{s.version("cluster/peer", "protocol"), relay}, frozen) // an unknown frame ends the session
 
 	abi := facts{}
 	s.addConstants(abi, "sdk/abi", "")
