@@ -121,7 +121,7 @@ func sample(ctx context.Context, t *testing.T, gauges []*gauge, nodes []*testnod
 func (g *gauge) checkLevel(t *testing.T) {
 	for node, curve := range g.curves {
 		split := len(curve) * 3 / 4
-		before, after := peak(curve[:split]), peak(curve[split:])
+		before, after := slices.Max(curve[:split]), slices.Max(curve[split:])
 		line := fmt.Sprintf("%s, node %d: the peak was %.0f, and is %.0f in the last quarter", g.title, node+1, before, after)
 		if after-before > max(g.noise, before/10) {
 			t.Error("KEEPS GROWING:", line)
@@ -129,19 +129,4 @@ func (g *gauge) checkLevel(t *testing.T) {
 			t.Log(line)
 		}
 	}
-}
-
-// peak returns the highest mean over a twentieth of the time. A single sample depends on chance: about one in a hundred
-// catches the sandbox in which a server checks an upload.
-func peak(curve []float64) float64 {
-	const window = samples / 20
-	var sum, highest float64
-	for i, value := range curve {
-		sum += value
-		if i >= window {
-			sum -= curve[i-window]
-		}
-		highest = max(highest, sum)
-	}
-	return highest / window
 }
