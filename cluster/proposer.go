@@ -305,11 +305,28 @@ func (p *proposer) idle() bool {
 // ErrUnknownOutcome means that it may have. The caller must not change cmd
 // until Propose has returned a result or an error of the first kind.
 func (n *Node) Propose(ctx context.Context, cmd []byte) (command.Result, uint64, error) {
-	c, err := n.propose(ctx, [][]byte{cmd})
+	c, err := newCall([][]byte{cmd})
 	if err != nil {
 		return command.Result{}, 0, err
 	}
-	return c.results[0], c.index, nil
+	for {
+		_, changed := n.Leadership()
+		err := n.proposer.propose(ctx, c)
+		if errors.Is(err, ErrNotLeader) && ctx.Err() == nil {
+			err = n.forward(ctx, c)
+		}
+		switch {
+		case err == nil:
+			return c.results[0], c.index, nil
+		case !errors.Is(err, ErrNotLeader):
+			return command.Result{}, 0, err
+		case ctx.Err() != nil:
+			return command.Result{}, 0, fmt.Errorf("%w: %w", command.ErrNoLeader, err)
+		}
+		if err := n.waitLeader(ctx, changed); err != nil {
+			return command.Result{}, 0, err
+		}
+	}
 }
 
 // ProposeAsLeader appends decisions of a leader to the log. They share an entry in the given
@@ -334,31 +351,6 @@ func (n *Node) ProposeAsLeader(ctx context.Context, cmds [][]byte) ([]command.Re
 		}
 	}
 	return nil, fmt.Errorf("%w: %w", command.ErrNoLeader, ErrNotLeader)
-}
-
-func (n *Node) propose(ctx context.Context, cmds [][]byte) (*call, error) {
-	c, err := newCall(cmds)
-	if err != nil {
-		return nil, err
-	}
-	for {
-		_, changed := n.Leadership()
-		err := n.proposer.propose(ctx, c)
-		if errors.Is(err, ErrNotLeader) && ctx.Err() == nil {
-			err = n.forward(ctx, c)
-		}
-		switch {
-		case err == nil:
-			return c, nil
-		case !errors.Is(err, ErrNotLeader):
-			return nil, err
-		case ctx.Err() != nil:
-			return nil, fmt.Errorf("%w: %w", command.ErrNoLeader, err)
-		}
-		if err := n.waitLeader(ctx, changed); err != nil {
-			return nil, err
-		}
-	}
 }
 
 // callQueue holds calls in the order of arrival. The owner's mutex protects it.

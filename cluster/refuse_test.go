@@ -26,6 +26,7 @@ func TestCheckKeepsForwardedCommandsOut(t *testing.T) {
 		return command.Result{}
 	}})
 	from := c.follower()
+	eventually(t, "the follower knows the leader", func() bool { return from.forwarding() != nil })
 	for _, want := range []struct {
 		cmds  []string
 		codes []command.Code
@@ -37,11 +38,11 @@ func TestCheckKeepsForwardedCommandsOut(t *testing.T) {
 		for _, cmd := range want.cmds {
 			raw = append(raw, []byte(cmd))
 		}
-		done, err := from.propose(within(t), raw)
+		_, results, err := from.forwarding().ask(raw, 0)
 		if err != nil {
 			t.Fatalf("%v: %v", want.cmds, err)
 		}
-		for i, r := range done.results {
+		for i, r := range results {
 			if r.Code != want.codes[i] {
 				t.Errorf("%s came to %+v", want.cmds[i], r)
 			}
