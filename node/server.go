@@ -106,7 +106,7 @@ func (n *Node) openCluster(context.Context) (err error) {
 		Usage: func() cluster.Usage { return machine.Usage(n.disk) }, ClockJumped: n.leader.ClockChanged,
 		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes, TimeoutFactor: n.parts.TimeoutFactor,
 		CatchUp: func(ctx context.Context) {
-			n.keys.CatchUp(ctx, n.otherServers())
+			n.keys.CatchUp(ctx, n.otherServers)
 			n.server.FetchMissingBlobs(ctx)
 		},
 	})

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
@@ -76,25 +75,6 @@ func NewManager(s *server.Server, secrets *secret.Store, dataDir string) *Manage
 func (m *Manager) Serve() {
 	m.server.Net.HandleCall(callKeyFile, m.answerKeyFile)
 	m.server.Net.HandleCall(callSecretsKey, m.answerSecretsKey)
-}
-
-// askWithin limits how long one server can delay CatchUp.
-const askWithin = 3 * time.Second
-
-// CatchUp fetches the keys that this server lacks from the data directories of other servers, given by their Raft addresses.
-// It leaves out keys that are only in a --secrets-key-file, because people use that to keep them apart from the data.
-func (m *Manager) CatchUp(ctx context.Context, others []string) {
-	for i := 0; i < len(others) && m.LacksKeys(); i++ {
-		limited, cancel := context.WithTimeout(ctx, askWithin)
-		a, err := m.changeKeysOf(limited, &wire.Node{RaftAddr: others[i]}, &keyChange{Give: m.missing(), OnlyStored: true})
-		cancel()
-		if err == nil {
-			_, err = m.changeKeys(&keyChange{Add: a.Given})
-		}
-		if err != nil {
-			m.server.Log.Warn("failed to fetch keys for secrets", "from", others[i], "err", err)
-		}
-	}
 }
 
 // LacksKeys reports whether this server lacks a key that the cluster uses.

@@ -139,28 +139,6 @@ func (m *Manager) needed() []string {
 	return ids
 }
 
-// fetchKeys asks the other servers for keys that this server lacks, for example because its disk
-// was replaced. If no server has a key, it is lost, and the secrets must be set again. That needs
-// a new key, so the rotation continues.
-func (m *Manager) fetchKeys(ctx context.Context, servers []wire.Node) error {
-	lacks := m.missing()
-	for i := 0; i < len(servers) && len(lacks) > 0; i++ {
-		a, err := m.changeKeysOf(ctx, &servers[i], &keyChange{Give: lacks})
-		if err != nil {
-			return keyError(&servers[i], "read its keys", err)
-		}
-		if _, err := m.changeKeys(&keyChange{Add: a.Given}); err != nil {
-			return keyError(&wire.Node{ID: m.server.ID}, "store a key of another server", err)
-		}
-		lacks = slices.DeleteFunc(lacks, m.secrets.Keys.Has)
-	}
-	if len(lacks) > 0 {
-		m.server.Log.Error("no server has some keys for secrets", "keys", lacks,
-			"fix", "start a server with a --secrets-key-file that contains them, or set the secrets again")
-	}
-	return nil
-}
-
 // useSecretsKey makes all servers encrypt with a key.
 func (m *Manager) useSecretsKey(ctx context.Context, id string) error {
 	r, _, err := m.server.Propose(ctx, &command.PutDocument{Kind: command.KindSecretsKey, Name: command.SecretsKeyName, Digest: id})

@@ -3,7 +3,9 @@ package e2e
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -37,4 +39,13 @@ func TestDoctor_examinesAllNodes(t *testing.T) {
 			t.Errorf("%+v is missing: %s", want, out)
 		}
 	}
+
+	c.Nodes[0].Kill() // a rotation needs a leader
+	testnode.Poll(t, "advice that works without a leader", func() error {
+		out, _ := cli(t, c.Nodes[1:2], "cluster", "doctor")
+		if !strings.Contains(out, "--secrets-key-file") || strings.Contains(out, "rotate") {
+			return errors.New(out)
+		}
+		return nil
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -170,8 +171,15 @@ func TestSecretsKey_survivesOldKeyFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost.Start()
-	c.WaitCaughtUp(lost)
-	testnode.Poll(t, "the new server to fetch the active key", func() error { return put(lost.Client(), "b") })
+	testnode.Poll(t, "the new server to be ready", func() error {
+		if a := lost.Do("GET", "/readyz", nil); a.Status != http.StatusOK {
+			return fmt.Errorf("%s", a.Body)
+		}
+		return nil
+	})
+	if err := put(lost.Client(), "b"); err != nil {
+		t.Errorf("the server is ready without the active key: %v", err)
+	}
 	if keys, err = lost.Client().SecretsKeys.List(t.Context()); err != nil || keys.Keys[0].ID != keys.Active || keys.Keys[0].Secrets != 2 {
 		t.Errorf("the active key must encrypt both secrets: %+v, %v", keys, err)
 	}
