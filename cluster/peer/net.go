@@ -148,7 +148,8 @@ func (n *Net) Handle(kind string, serve func(ctx context.Context, s Stream)) {
 }
 
 // HandleCall registers the handler for a method. The caller receives an error
-// of type *Error unchanged, and the text of any other error.
+// of type *Error unchanged, and the text of any other error. The handler's context
+// ends when the reply is sent, unless the call times out or its connection breaks first.
 func (n *Net) HandleCall(method string, answer func(ctx context.Context, request []byte) ([]byte, error)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -334,3 +334,18 @@ func TestPeer_closesSilentConnections(t *testing.T) {
 	}
 	t.Logf("noticed after %v", time.Since(began))
 }
+
+// A draining server closes its connections as soon as the context of its last call ends.
+func TestHandleCall_endsTheContextAfterTheReply(t *testing.T) {
+	a, b := mustListen(t, "a", peer.Config{}), mustListen(t, "b", peer.Config{})
+	const size = peer.MaxFrame / 2
+	closed := make(chan error, 1)
+	b.HandleCall("last", func(ctx context.Context, _ []byte) ([]byte, error) {
+		context.AfterFunc(ctx, func() { closed <- b.Close() })
+		return make([]byte, size), nil
+	})
+	if reply, err := a.Call(within(t), b.Addr().String(), "last", nil); err != nil || len(reply) != size {
+		t.Fatalf("got %d bytes, %v", len(reply), err)
+	}
+	<-closed
+}
