@@ -332,14 +332,14 @@ func (n *Node) Propose(ctx context.Context, cmd []byte) (command.Result, uint64,
 // ProposeAsLeader appends decisions of a leader to the log. They share an entry in the given
 // order, and must fit into one. They are only valid in the current term, so it
 // returns ErrNoLeader instead of passing them to the next leader. That one may have decided
-// otherwise, for example that a worker's session continues.
+// otherwise, for example that a worker's session continues. ctx must end with the term of the decision.
 func (n *Node) ProposeAsLeader(ctx context.Context, cmds [][]byte) ([]command.Result, error) {
 	c, err := newCall(cmds)
 	if err != nil || len(cmds) == 0 {
 		return nil, err
 	}
 	l, changed := n.Leadership()
-	for term := l.Term; l.Self && l.Term == term; l, changed = n.Leadership() {
+	for term := l.Term; l.Self && l.Term == term && ctx.Err() == nil; l, changed = n.Leadership() {
 		switch err := n.proposer.propose(ctx, c); {
 		case err == nil:
 			return c.results, nil

@@ -154,6 +154,11 @@ func TestProposeAsLeader_neverForwards(t *testing.T) {
 	if _, err := c.follower().ProposeAsLeader(within(t), [][]byte{[]byte("late")}); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("a server that does not lead got %v", err)
 	}
+	earlierTerm, end := context.WithCancel(t.Context())
+	end()
+	if _, err := c.leader().ProposeAsLeader(earlierTerm, [][]byte{[]byte("stale")}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("a decision of an earlier term got %v", err)
+	}
 	c.leader().mustPropose("current")
 	if got := c.same(); !slices.Equal(got, []string{"current"}) {
 		t.Errorf("the log has %q", got)
