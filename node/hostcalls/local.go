@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/secret"
 	"github.com/windrow-dev/windrow/cluster/submit"
@@ -203,20 +204,28 @@ func (l *Local) serveHostCall(ctx context.Context, raw []byte) ([]byte, error) {
 	} else if err != nil {
 		return nil, &peer.Error{Code: peer.CodeForbidden, Message: err.Error()}
 	}
-	if q.Op == abi.OpHTTP { // the worker can repeat all other calls on another server
+	call := l.tracer.In(ctx, tracing.FromHeaders(q.Trace))
+	if q.Op == abi.OpHTTP {
 		if !l.relayed.begin(q.Fence) {
 			return nil, &peer.Error{Code: codeRetry, Message: "the server is stopping"}
 		}
 		context.AfterFunc(ctx, func() { l.relayed.end(q.Fence) }) // once the reply is sent
+	} else { // the worker can repeat all other calls on another server
+		call = untilLeaderless(call, l.knowsLeader)
 	}
-	out, again := l.calls.Handle(l.tracer.In(ctx, tracing.FromHeaders(q.Trace)), &q)
-	if again {
+	out, again := l.calls.Handle(call, &q)
+	if again || out.Code != 0 && errors.Is(context.Cause(call), command.ErrNoLeader) {
 		return nil, &peer.Error{Code: codeRetry, Message: string(out.Data)}
 	}
 	if out.Code != 0 && errors.Is(ctx.Err(), context.Canceled) { // this server stops
 		out.Code = worker.CodeRelayLost
 	}
 	return json.Marshal(&out)
+}
+
+func (l *Local) knowsLeader() bool {
+	leader, _ := l.server.Cluster().Leadership()
+	return leader.ID != ""
 }
 
 // checkScope refuses the host call of a worker whose certificate does not allow the task's namespace.

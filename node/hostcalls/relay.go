@@ -6,7 +6,9 @@ import (
 	"crypto/sha256"
 	"slices"
 	"sync"
+	"time"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/node/workernode"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -21,6 +23,26 @@ func relaysFor(task queue.ID, servers []workernode.Server) []workernode.Server {
 	}
 	slices.SortFunc(servers, func(a, b workernode.Server) int { return bytes.Compare(weight(a), weight(b)) })
 	return servers
+}
+
+// untilLeaderless returns a context that ends with the cause command.ErrNoLeader once this server knows no leader. The other
+// servers may have elected one that it cannot reach, so a worker must not wait here. The parent must end after the call.
+func untilLeaderless(parent context.Context, knowsLeader func() bool) context.Context {
+	ctx, cancel := context.WithCancelCause(parent)
+	go func() {
+		defer cancel(command.ErrNoLeader)
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(maxLag):
+				if !knowsLeader() {
+					return
+				}
+			}
+		}
+	}()
+	return ctx
 }
 
 // relayed counts the sessions and HTTP requests that a server relays for worker nodes, so that it can let them

@@ -2,11 +2,13 @@ package hostcalls
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/node/workernode"
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -61,6 +63,17 @@ func TestRelayed_drainEndsAtItsDeadline(t *testing.T) {
 		defer cancel()
 		if left := r.drain(ctx); left != 1 {
 			t.Errorf("%d attempts are left", left)
+		}
+	})
+}
+
+func TestUntilLeaderless_endsOnlyWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cutOff := time.Now().Add(time.Hour)
+		ctx := untilLeaderless(t.Context(), func() bool { return time.Now().Before(cutOff) })
+		<-ctx.Done()
+		if late := time.Since(cutOff); late < 0 || late > maxLag || !errors.Is(context.Cause(ctx), command.ErrNoLeader) {
+			t.Errorf("ended %v after the loss of the leader, with %v", late, context.Cause(ctx))
 		}
 	})
 }
