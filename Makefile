@@ -103,8 +103,10 @@ wasm: ## build the example modules in bin/wasm/
 client: ## compile the client for TypeScript if its sources have changed
 	@sdk/typescript/build.sh
 
+# In a new clone, the examples compile while the other parts download their packages.
 .PHONY: demo
-demo: build ## start a node, run tasks and show their results
+demo: ## start a node, run tasks and show their results
+	@$(MAKE) -j 3 build
 	@go run ./examples/demo
 
 .PHONY: cluster
