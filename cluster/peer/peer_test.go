@@ -347,5 +347,7 @@ func TestHandleCall_endsTheContextAfterTheReply(t *testing.T) {
 	if reply, err := a.Call(within(t), b.Addr().String(), "last", nil); err != nil || len(reply) != size {
 		t.Fatalf("got %d bytes, %v", len(reply), err)
 	}
-	<-closed
+	if err := <-closed; err != nil {
+		t.Error(err)
+	}
 }
