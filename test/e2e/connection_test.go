@@ -108,7 +108,7 @@ func TestConnections(t *testing.T) {
 	}
 }
 
-// A removed server still answers workers, but never learns of their new tasks.
+// Until it notices its removal and ends, a removed server answers workers, but never learns of their new tasks.
 func TestConnections_avoidAServerThatLagsBehind(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ok") }))
@@ -129,10 +129,12 @@ func TestConnections_avoidAServerThatLagsBehind(t *testing.T) {
 		}
 	}
 	post() // the worker compiles the module
-	if err := c.Cluster.RemoveNode(ctx, cluster.ID(cluster.Follower())); err != nil {
+	removed := cluster.Follower()
+	if err := c.Cluster.RemoveNode(ctx, cluster.ID(removed)); err != nil {
 		t.Fatal(err)
 	}
 	for range 12 { // a third try the removed server first
 		post()
 	}
+	removed.WaitFailure("was removed from the cluster")
 }

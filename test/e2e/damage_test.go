@@ -159,9 +159,7 @@ func TestDamagedServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	hurt.Launch()
-	if code := hurt.Wait(); code != 1 || !strings.Contains(hurt.Log(), "empty the data directory") {
-		t.Fatalf("exit code %d:\n%s", code, hurt.Log())
-	}
+	hurt.WaitFailure("empty the data directory")
 	l.Wait()
 	if err := cl.Cluster.RemoveNode(t.Context(), c.ID(hurt)); err != nil {
 		t.Fatal(err)

@@ -56,6 +56,7 @@ type Node struct {
 	log       *logFile
 	done      chan struct{} // nil before the first start
 	exitCode  int           // valid once done is closed
+	mustFail  bool          // the test has called WaitFailure since the last start
 
 	mu        sync.Mutex
 	impatient *windrow.Client
@@ -90,7 +91,7 @@ func (n *Node) Args() []string {
 // Launch starts the node without waiting for it.
 func (n *Node) Launch() {
 	n.t.Helper()
-	n.log = &logFile{}
+	n.log, n.mustFail = &logFile{}, false
 	launch := n.launchProcess
 	if n.Run != nil {
 		launch = n.launchHere
@@ -252,6 +253,15 @@ func (n *Node) Wait() int {
 	return n.exitCode
 }
 
+// WaitFailure waits for the end of the node, and fails the test unless the node has failed and logged reason.
+func (n *Node) WaitFailure(reason string) {
+	n.t.Helper()
+	n.mustFail = true
+	if code := n.Wait(); code != 1 || !strings.Contains(n.Log(), reason) {
+		n.t.Fatalf("exit code %d, want 1 and %q:\n%s", code, reason, n.Log())
+	}
+}
+
 // Pid returns the process id.
 func (n *Node) Pid() int {
 	n.t.Helper()
@@ -341,7 +351,7 @@ func (n *Node) cleanup() {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 	}
-	if n.process == nil && n.exitCode != 0 {
+	if n.process == nil && n.exitCode != 0 && !n.mustFail {
 		n.t.Errorf("the node at %s has failed, or could not be closed", n.HTTPAddr)
 	}
 	if n.t.Failed() {
