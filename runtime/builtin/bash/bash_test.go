@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -78,6 +79,9 @@ END`,
 	`echo a | tee /dev/null /dev/stdout; cat /dev/null; mkdir a; touch a/b; find a/ -type f; find . -name none -exec echo ran {} +`,
 	`timeout -s 9 5 echo a; timeout 0 sleep 0.01; echo $?`,
 	`bash -euo pipefail -c 'false | cat'; echo $?`,
+	`echo -n; echo -n a b; echo -; echo -nx -n; echo '' -n; echo -n -- -e; echo -eE 'a\nb'; echo -E -e 'a\nb' c; echo a '' b | wc -c`,
+	`echo 'echo() { builtin echo "log: $*"; }' > lib; . ./lib; echo a b`,
+	`{ for i in 1 2 3 4; do echo job $i & done; wait; } | sort`,
 	// dates
 	`date -u -d '2027-01-31' +%F; date -u -d '2027-01-31 +1 day' +%Y/%m/%d; date -u -d '2 days ago' +%F; date -u -d yesterday +%F; date -u -d @86400 +%s; date -u -d '2027-01-05 10:30' '+%-d %H:%M %A %j'`,
 	`date -u -d '2027-03-31 -1 month' +%F; date -u -d '2027-01-31T10:00:00Z' +%T`,
@@ -102,6 +106,30 @@ func TestScripts_behaveAsInBash(t *testing.T) {
 		code, err := s.runChecked(t.Context(), text, []string{"nosuchprogram", "date"})
 		if err != nil || code != command.ProcessState.ExitCode() || plain(got.String()) != plain(want.String()) {
 			t.Errorf("%s\nexit code %d, %v:\n%s%s\nin bash, exit code %d:\n%s", text, code, err, &got, &problems, command.ProcessState.ExitCode(), &want)
+		}
+	}
+}
+
+// writes records each call of Write.
+type writes []string
+
+func (w *writes) Write(p []byte) (int, error) {
+	*w = append(*w, string(p))
+	return len(p), nil
+}
+
+// Another job's output can come between two writes.
+func TestScripts_writeWholeLines(t *testing.T) {
+	for _, text := range []string{
+		`echo a b`, `echo -e a b`, `echo -E a b`, `builtin echo a b`, `command echo a b`, `env echo a b`, `xargs`,
+		`printf '%s %s\n' a b c d`, `pwd`, `seq 2`, `seq -s, 2`, `date`, `basename a/b`, `touch a; ls; find .`,
+		`cat`, `cut -c1`, `grep -n 1`, `head`, `jq .`, `md5sum`, `sed s/1/a/`, `sort`, `tac`, `tail`, `tr 1 a`, `uniq -c`, `wc`,
+	} {
+		var got writes
+		s := &script{stdin: strings.NewReader("1\n2\n"), stdout: &got, stderr: io.Discard, dir: t.TempDir()}
+		_, err := s.runChecked(t.Context(), text, nil)
+		if err != nil || len(got) == 0 || slices.ContainsFunc(got, func(w string) bool { return !strings.HasSuffix(w, "\n") }) {
+			t.Errorf("%s: wrote %q, %v", text, got, err)
 		}
 	}
 }

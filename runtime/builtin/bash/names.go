@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"path/filepath"
@@ -94,6 +95,7 @@ func (p *process) count(bounds [3]float64, decimals, digits int, separator strin
 	if (last-first)/step < 0 {
 		return nil
 	}
+	line := bufio.NewWriter(p.Stdout) // so that the output of other jobs comes only between lines
 	for i := range n + 1 {
 		text := formatted(first+float64(i)*step, decimals)
 		if missing := digits - len(text); missing > 0 {
@@ -103,8 +105,13 @@ func (p *process) count(bounds [3]float64, decimals, digits int, separator strin
 		if i == n {
 			end = "\n"
 		}
-		if _, err := fmt.Fprint(p.Stdout, text, end); err != nil {
+		if _, err := line.WriteString(text + end); err != nil {
 			return err
+		}
+		if strings.HasSuffix(end, "\n") {
+			if err := line.Flush(); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

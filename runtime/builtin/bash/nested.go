@@ -21,7 +21,7 @@ func (p *process) call(ctx context.Context, args []string) error {
 	ctx = interp.WithHandlerContext(ctx, streams)
 	if interp.IsBuiltin(args[0]) {
 		p.script.checkBuiltin(ctx, args)
-		return streams.Builtin(ctx, args)
+		return streams.Builtin(ctx, withWholeLines(args))
 	}
 	return p.script.execute(ctx, args)
 }

@@ -136,7 +136,7 @@ func interpreterOf(text string) (string, []string) {
 func (s *script) lookUp(path string) bool {
 	name := filepath.Base(path)
 	found := findRunner(name) != nil
-	if !found && !interp.IsBuiltin(name) && !s.functions[name] {
+	if !found && !interp.IsBuiltin(name) && !s.hasFunction(name) {
 		s.refuse(name, "command not found: "+advice(name))
 	}
 	return found
@@ -146,13 +146,14 @@ func (s *script) lookUp(path string) bool {
 func (s *script) prepareCall(ctx context.Context, args []string) ([]string, error) {
 	s.checkBuiltin(ctx, args)
 	switch name := args[0]; {
-	case s.functions[name] || len(args) == 1:
+	case s.hasFunction(name) || len(args) == 1:
+		return args, nil
 	case name == "trap":
 		return s.withoutSignals(args), nil
 	case name == "which", name == "type", name == "hash", name == "command" && args[1] == "-v":
 		return s.answerLookup(args), nil
 	}
-	return args, nil
+	return withWholeLines(args), nil
 }
 
 // answerLookup returns a command that prints what which, type, hash or command -v would.

@@ -126,6 +126,7 @@ func (s *script) checkBuiltin(ctx context.Context, args []string) {
 func (s *script) checkText(text string) {
 	if file, err := syntax.NewParser().Parse(strings.NewReader(text), ""); err == nil { // the builtin reports the error
 		s.checkSyntax(file)
+		s.addFunctions(file)
 	}
 }
 

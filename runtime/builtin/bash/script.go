@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/interp"
@@ -25,7 +26,7 @@ type script struct {
 	dir            string // /tmp by default
 	name           string // $0, bash by default
 	accesses       *accessLog
-	functions      map[string]bool // the names that the script defines
+	functions      sync.Map // the names that the script defines, also with source or eval in a background job
 	// refuse is called for each missing program or part of one. See runChecked.
 	refuse func(program, problem string)
 }
@@ -42,7 +43,7 @@ func (s *script) run(ctx context.Context, text string, params ...string) (int, e
 		return syntaxError, err
 	}
 	s.checkSyntax(file)
-	s.functions = functionsOf(file)
+	s.addFunctions(file)
 	if s.dir == "" {
 		s.dir = os.TempDir()
 	}
@@ -66,15 +67,18 @@ func (s *script) run(ctx context.Context, text string, params ...string) (int, e
 	return 0, err
 }
 
-func functionsOf(file *syntax.File) map[string]bool {
-	names := map[string]bool{}
+func (s *script) addFunctions(file *syntax.File) {
 	syntax.Walk(file, func(node syntax.Node) bool {
 		if f, ok := node.(*syntax.FuncDecl); ok && f.Name != nil {
-			names[f.Name.Value] = true
+			s.functions.Store(f.Name.Value, true)
 		}
 		return true
 	})
-	return names
+}
+
+func (s *script) hasFunction(name string) bool {
+	_, ok := s.functions.Load(name)
+	return ok
 }
 
 // environment returns the variables of the script. Its own replace the defaults.
