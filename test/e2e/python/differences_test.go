@@ -138,7 +138,10 @@ func (w *witness) connection() string {
 }
 
 // connectionsWithExtras returns the connections that Windrow imports from Airflow's environment variables.
-func connectionsWithExtras(w *witness, db *testservice.Server) []string {
+// Their database has its own server: Windrow refuses a login whose address, database and user match two connections.
+func connectionsWithExtras(t *testing.T, w *witness) []string {
+	t.Helper()
+	db := testservice.Postgres(t)
 	return []string{
 		"AIRFLOW_CONN_TENANT=" + w.URL + "?X-Tenant=first",
 		fmt.Sprintf("AIRFLOW_CONN_WITH_EXTRAS=postgres://%s:%s@%s/postgres?cursor=dictcursor&options=-c+search_path%%3Dsales", db.Login, db.Password, db.Addr()),
@@ -165,7 +168,7 @@ func TestAirflowRecord(t *testing.T) {
 			record.Env = append(os.Environ(), "AIRFLOW_HOME="+home, "AIRFLOW_VERSION="+version, "NOTES="+w.URL, "AIRFLOW__CORE__LOAD_EXAMPLES=False",
 				"AIRFLOW__CORE__DAGBAG_IMPORT_TIMEOUT=0", "AIRFLOW_CONN_API="+w.connection(), "PYTHONPATH="+filepath.Join(home, "dags"),
 				fmt.Sprintf("AIRFLOW_CONN_POSTGRES_DEFAULT=postgres://%s:%s@%s/postgres", db.Login, db.Password, db.Addr()))
-			record.Env = slices.Concat(record.Env, casesEnvironment, connectionsWithExtras(w, db))
+			record.Env = slices.Concat(record.Env, casesEnvironment, connectionsWithExtras(t, w))
 			if out, err := record.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out[max(0, len(out)-5000):])
 			}
@@ -241,7 +244,7 @@ func pushCases(t *testing.T, c *windrow.Client, w *witness, version string) []wi
 	db := testservice.Postgres(t)
 	connect(t, c, "postgres_default", "postgres", db)
 	putConnections(t, c, map[string]string{"api": fmt.Sprintf(`{"uri": %q}`, w.connection()), "notes": fmt.Sprintf(`{"base_url": %q}`, w.URL)})
-	imported, err := airflow.Read([]byte(strings.Join(connectionsWithExtras(w, db), "\n")))
+	imported, err := airflow.Read([]byte(strings.Join(connectionsWithExtras(t, w), "\n")))
 	for _, connection := range imported {
 		_, failed := c.Connections.Put(t.Context(), connection.Name, connection.Settings)
 		err = cmp.Or(err, failed)
