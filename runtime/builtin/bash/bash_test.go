@@ -82,6 +82,8 @@ END`,
 	`echo -n; echo -n a b; echo -; echo -nx -n; echo '' -n; echo -n -- -e; echo -eE 'a\nb'; echo -E -e 'a\nb' c; echo a '' b | wc -c`,
 	`echo 'echo() { builtin echo "log: $*"; }' > lib; . ./lib; echo a b`,
 	`{ for i in 1 2 3 4; do echo job $i & done; wait; } | sort`,
+	`mkdir d; echo 'echo() { builtin echo "log: $*"; }' > d/helpers; PATH=$PWD/d:$PATH; . helpers; echo a b`,
+	`printf '%s\0\351%%' a b | md5sum; printf '%s=%d,' a 1 b; printf x a b; printf %s -n; printf '%b' 'a\n' '\\n'; printf %s`,
 	// dates
 	`date -u -d '2027-01-31' +%F; date -u -d '2027-01-31 +1 day' +%Y/%m/%d; date -u -d '2 days ago' +%F; date -u -d yesterday +%F; date -u -d @86400 +%s; date -u -d '2027-01-05 10:30' '+%-d %H:%M %A %j'`,
 	`date -u -d '2027-03-31 -1 month' +%F; date -u -d '2027-01-31T10:00:00Z' +%T`,
@@ -122,7 +124,7 @@ func (w *writes) Write(p []byte) (int, error) {
 func TestScripts_writeWholeLines(t *testing.T) {
 	for _, text := range []string{
 		`echo a b`, `echo -e a b`, `echo -E a b`, `builtin echo a b`, `command echo a b`, `env echo a b`, `xargs`,
-		`printf '%s %s\n' a b c d`, `pwd`, `seq 2`, `seq -s, 2`, `date`, `basename a/b`, `touch a; ls; find .`,
+		`printf '%s %s\n' a b c d`, `printf %s a b $'\n'`, `pwd`, `seq 2`, `seq -s, 2`, `date`, `basename a/b`, `touch a; ls; find .`,
 		`cat`, `cut -c1`, `grep -n 1`, `head`, `jq .`, `md5sum`, `sed s/1/a/`, `sort`, `tac`, `tail`, `tr 1 a`, `uniq -c`, `wc`,
 	} {
 		var got writes

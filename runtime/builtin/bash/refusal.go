@@ -108,8 +108,7 @@ func (s *script) checkBuiltin(ctx context.Context, args []string) {
 	case "eval":
 		s.checkText(strings.Join(rest, " "))
 	case ".", "source":
-		text, _ := os.ReadFile(absolutePath(interp.HandlerCtx(ctx).Dir, rest[0])) // the builtin reports the error
-		s.checkText(string(text))
+		s.checkText(sourcedText(ctx, rest[0]))
 	case "printf":
 		if rest[0] == "-v" || rest[0] == "--" {
 			s.refuse(name, "this shell lacks the option "+rest[0])
@@ -121,6 +120,21 @@ func (s *script) checkBuiltin(ctx context.Context, args []string) {
 			s.refuse(name, "this shell lacks an option: "+problem)
 		}
 	}
+}
+
+// sourcedText returns the script that source would run. For a name without a slash, PATH comes before the current folder.
+func sourcedText(ctx context.Context, name string) string {
+	caller := interp.HandlerCtx(ctx)
+	var folders []string
+	if !strings.Contains(name, "/") {
+		folders = filepath.SplitList(caller.Env.Get("PATH").String())
+	}
+	for _, folder := range append(folders, "") {
+		if text, err := os.ReadFile(absolutePath(caller.Dir, filepath.Join(folder, name))); err == nil {
+			return string(text)
+		}
+	}
+	return "" // the builtin reports the error
 }
 
 func (s *script) checkText(text string) {

@@ -3,17 +3,44 @@ package main
 import (
 	"slices"
 	"strings"
+
+	"mvdan.cc/sh/v3/expand"
 )
 
-// withWholeLines turns a call of echo into one that prints the same text with a single write, as bash does. The interpreter
+// withWholeLines turns a call of echo or printf into one that prints the same text with a single write. The interpreter
 // writes word by word, which would mix the lines of jobs that share a pipe or a file. Other calls are returned unchanged.
 func withWholeLines(args []string) []string {
-	if len(args) > 1 && (args[0] == "builtin" || args[0] == "command") {
-		return slices.Concat(args[:1], withWholeLines(args[1:]))
-	}
-	if args[0] != "echo" {
+	if len(args) == 1 {
 		return args
 	}
+	switch args[0] {
+	case "builtin", "command":
+		return slices.Concat(args[:1], withWholeLines(args[1:]))
+	case "echo":
+		return joinedEcho(args)
+	case "printf":
+		return joinedPrintf(args)
+	}
+	return args
+}
+
+func joinedPrintf(args []string) []string {
+	var text strings.Builder
+	format, values := args[1], args[2:]
+	for {
+		part, used, err := expand.Format(&expand.Config{}, format, values)
+		if err != nil {
+			return args // the builtin reports the error
+		}
+		text.WriteString(part)
+		values = values[used:]
+		if used == 0 || len(values) == 0 {
+			return []string{"printf", "%s", text.String()}
+		}
+	}
+}
+
+func joinedEcho(args []string) []string {
 	flags, words := "", args[1:]
 	for len(words) > 0 && isEchoFlag(words[0]) {
 		flags, words = flags+words[0], words[1:]
