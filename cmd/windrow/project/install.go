@@ -298,7 +298,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 15, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 16, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
 	fmt.Fprintln(h, r.members)
 	if r.own != nil {
 		fmt.Fprintln(h, r.own.name)

@@ -297,11 +297,28 @@ func TestInstall_keepsVersionsThatMustStay(t *testing.T) {
 		s.ship("pillow-13")
 		s.publish("lxml-7", linux)
 		s.ship("lxml-6")
-		s.publish("numpy-2.6", linux)
-		s.publish("numpy-2.6", wasm)
-		s.expect("lxml 6 wheelhouse*, numpy 2.6 published*, pandas 2.2 linux, pillow 14 linux", "pandas==2.2", "pillow>=14", "lxml", "numpy")
-		s.expectNotes("using lxml 6 instead of 7", integerNote, "pandas 2.2 cannot work: it has no wheel for the sandbox. Version 3.1 has one, but its results",
+		s.expect("lxml 6 wheelhouse*, pandas 2.2 linux, pillow 14 linux", "pandas==2.2", "pillow>=14", "lxml")
+		s.expectNotes("using lxml 6 instead of 7", "pandas 2.2 cannot work: it has no wheel for the sandbox. Version 3.1 has one, but its results",
 			"pillow 14 cannot work: it has no wheel for the sandbox. Version 13 has one, but conflicts", "these versions have no wheel")
+	})
+}
+
+func TestInstall_prefersCorrectedWheelsToPublishedOnes(t *testing.T) {
+	withEachInstaller(t, func(_ *testing.T, s *shop) {
+		for _, release := range []string{"numpy-2.5", "numpy-2.6", "pandas-3.1", "pandas-3.2"} {
+			s.publish(release, linux)
+			s.publish(release, wasm)
+		}
+		s.ship("numpy-2.5")
+		s.ship("pandas-3.1")
+		s.expect("numpy 2.5 wheelhouse*, pandas 3.1 wheelhouse*", "numpy", "pandas")
+		s.expect("numpy 2.5 wheelhouse*", "numpy==2.5")
+		s.expect("numpy 2.6 linux", "numpy==2.6")
+		s.expectNotes("numpy 2.6 cannot work", "these versions have no wheel")
+
+		s.o.WheelIndex = s.index
+		s.expect("numpy 2.6 published*", "numpy==2.6")
+		s.expectNotes(integerNote)
 	})
 }
 

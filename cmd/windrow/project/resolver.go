@@ -218,16 +218,16 @@ var lowestVersion = regexp.MustCompile(`(==|>=|~=)(\d(?:[\w.]*\w)?)(\.\*)?`)
 
 // substitute returns a package that has no wheel for Linux and the sandbox's Python, or nil if it does not exist.
 func (r *resolver) substitute(ctx context.Context, name, specifier string) (*distribution, error) {
-	tool, lines := r.supply.tool, append(slices.Clip(r.supply.options), r.asked.withHashes(name, specifier))
-	jobs := []job{{lines: lines, target: forSandbox}}
+	requirement := r.asked.withHashes(name, specifier)
+	if d, err := r.supply.published(ctx, name, requirement); d != nil || err != nil {
+		return d, err
+	}
+	tool, lines := r.supply.tool, append(slices.Clip(r.supply.options), requirement)
 	if tool.name == "uv" { // run_pip.py has accepted them already
 		for _, python := range []string{"3.13", "3.12", "3.11", "3.10", "3.9", "3.8"} {
-			jobs = append(jobs, job{lines: lines, python: python})
-		}
-	}
-	for _, j := range jobs {
-		if d, err := tool.fetch(ctx, j); d != nil || err != nil {
-			return d, err
+			if d, err := tool.fetch(ctx, job{lines: lines, python: python}); d != nil || err != nil {
+				return d, err
+			}
 		}
 	}
 	if r.o.mayBuild(name) {
@@ -241,7 +241,7 @@ func (r *resolver) substitute(ctx context.Context, name, specifier string) (*dis
 		}
 		return d, err
 	}
-	archive, err := tool.readSource(ctx, slices.Clip(r.supply.options), name, specifier, lines[len(lines)-1])
+	archive, err := tool.readSource(ctx, slices.Clip(r.supply.options), name, specifier, requirement)
 	if err != nil {
 		return nil, err
 	}

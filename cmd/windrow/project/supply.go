@@ -39,7 +39,7 @@ func (s *supply) find(ctx context.Context, d *distribution, requirement string) 
 	published := d
 	if d.compiled {
 		var err error
-		if published, err = s.published(ctx, requirement); err != nil {
+		if published, err = s.published(ctx, d.name, requirement); err != nil {
 			return nil, err
 		}
 	}
@@ -61,8 +61,16 @@ func (s *supply) find(ctx context.Context, d *distribution, requirement string) 
 	return nil, nil
 }
 
-// published installs a wheel for the sandbox from the index of the requirements. It returns nil if there is none.
-func (s *supply) published(ctx context.Context, requirement string) (*distribution, error) {
+// corrected lists the packages whose own wheels for the sandbox compute with 32-bit integers, and overflow without
+// an error. Our builds use 64 bits, as on Linux, so no release of these packages may replace them.
+var corrected = []string{"numpy", "pandas"}
+
+// published installs a package's wheel for the sandbox from the index of the requirements. It returns nil if there
+// is none that we can use.
+func (s *supply) published(ctx context.Context, name, requirement string) (*distribution, error) {
+	if slices.Contains(corrected, name) {
+		return nil, nil
+	}
 	return s.tool.fetch(ctx, job{lines: append(slices.Clip(s.options), requirement), target: forSandbox})
 }
 
@@ -126,7 +134,7 @@ func (s *supply) otherVersions(ctx context.Context, d *distribution, keepsMajor 
 		if slices.ContainsFunc(all, isEnough) {
 			break
 		}
-		other, err := s.published(ctx, d.name+">"+d.version+limit)
+		other, err := s.published(ctx, d.name, d.name+">"+d.version+limit)
 		switch {
 		case err != nil:
 			return nil, err
