@@ -18,7 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/node/blobs"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/capability"
-	"github.com/windrow-dev/windrow/runtime/recordkey"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 	"github.com/windrow-dev/windrow/runtime/worker"
 )
 

@@ -14,9 +14,9 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/link"
-	"github.com/windrow-dev/windrow/runtime/recordkey"
 )
 
 // Code names exactly what a script runs on: a language runtime, its libraries, a base image and the image of the script.

@@ -17,9 +17,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	languages "github.com/windrow-dev/windrow/runtime/language"
-	"github.com/windrow-dev/windrow/runtime/recordkey"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/wasm"

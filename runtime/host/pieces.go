@@ -10,7 +10,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/windrow-dev/windrow/runtime/recordkey"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 )
 
 // Blobs stores the pieces of saved code under the digests of their content.

@@ -19,11 +19,11 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
+	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 	languages "github.com/windrow-dev/windrow/runtime/language"
-	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
 	"github.com/windrow-dev/windrow/runtime/source"
-	"github.com/windrow-dev/windrow/runtime/unwind"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/record"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )

@@ -22,8 +22,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	"github.com/windrow-dev/windrow/runtime/unwind"
 	javascript "github.com/windrow-dev/windrow/sdk/javascript"
 	python "github.com/windrow-dev/windrow/sdk/python"
 )

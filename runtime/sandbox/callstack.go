@@ -12,14 +12,14 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
 
-	"github.com/windrow-dev/windrow/runtime/record"
-	"github.com/windrow-dev/windrow/runtime/unwind"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
+	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 )
 
 // NameUnsaved is an argument for tests. If a stack cannot be saved, the attempt's log names the functions that are not listed.
 const NameUnsaved = "name-unsaved"
 
-// callStack saves the Wasm stack of a language runtime at a wait, and continues it. See runtime/unwind/DESIGN.md.
+// callStack saves the Wasm stack of a language runtime at a wait, and continues it. See runtime/durable/unwind/DESIGN.md.
 // A saved stack consists of varints: the layout, and for each frame from the innermost the number of its slots and their values.
 type callStack struct {
 	entries  *entries

@@ -13,7 +13,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"github.com/windrow-dev/windrow/runtime/unwind"
+	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 )
 
 // randomCode writes functions that call the host from within all kinds of blocks. Types are numbers: i32, i64, f32 and f64.

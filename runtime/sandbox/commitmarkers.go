@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
+	"github.com/windrow-dev/windrow/runtime/durable/session"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	"github.com/windrow-dev/windrow/runtime/record"
-	"github.com/windrow-dev/windrow/runtime/recordkey"
-	"github.com/windrow-dev/windrow/runtime/session"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 

@@ -14,10 +14,10 @@ import (
 
 	"github.com/tetratelabs/wazero/experimental"
 
+	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/link"
 	"github.com/windrow-dev/windrow/runtime/module"
-	"github.com/windrow-dev/windrow/runtime/unwind"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 

@@ -10,13 +10,13 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/windrow-dev/windrow/runtime/durable/record"
+	"github.com/windrow-dev/windrow/runtime/durable/session"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	"github.com/windrow-dev/windrow/runtime/record"
-	"github.com/windrow-dev/windrow/runtime/session"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
-// continuation resumes a durable function from its record, and builds the next record. See runtime/record/DESIGN.md.
+// continuation resumes a durable function from its record, and builds the next record. See runtime/durable/record/DESIGN.md.
 type continuation struct {
 	r     *runner
 	log   record.Log

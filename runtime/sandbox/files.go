@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/runtime/record"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
 )
 
 // Limits for the files of an attempt, in addition to the memory limit.

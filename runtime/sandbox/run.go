@@ -17,9 +17,9 @@ import (
 	"github.com/tetratelabs/wazero/sys"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/module"
-	"github.com/windrow-dev/windrow/runtime/record"
 )
 
 // runner runs attempts in sequence, each in its own instance. Everything in the

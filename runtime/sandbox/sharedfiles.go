@@ -17,8 +17,8 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/sharedfiles"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/durable/record"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	"github.com/windrow-dev/windrow/runtime/record"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 

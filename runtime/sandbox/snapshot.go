@@ -6,8 +6,8 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/windrow-dev/windrow/runtime/durable/record"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	"github.com/windrow-dev/windrow/runtime/record"
 )
 
 // instanceState reads and restores the memory and the globals of an instance.

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/windrow-dev/windrow/runtime/durable/session"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	"github.com/windrow-dev/windrow/runtime/session"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 

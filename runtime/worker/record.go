@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/host"
-	"github.com/windrow-dev/windrow/runtime/recordkey"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
-	"github.com/windrow-dev/windrow/runtime/recordkey"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 

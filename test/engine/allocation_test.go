@@ -15,11 +15,11 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/link"
 	"github.com/windrow-dev/windrow/runtime/module"
-	"github.com/windrow-dev/windrow/runtime/unwind"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 

@@ -123,7 +123,7 @@ func TestFormats(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"Kind", "Continuation"} { // of durable functions
-		records.shapeOf(s.byPath["runtime/record"].Types.Scope().Lookup(name).Type())
+		records.shapeOf(s.byPath["runtime/durable/record"].Types.Scope().Lookup(name).Type())
 	}
 	for fact := range commands.facts {
 		delete(records.facts, fact) // both have the same version

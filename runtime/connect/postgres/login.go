@@ -110,7 +110,7 @@ func (p *Protocol) connectOnce(ctx context.Context, to *connect.Target, first ne
 func isExactlyOnce(to *connect.Target) bool { return string(to.Extra["exactly_once"]) == "true" }
 
 // marksTable returns the table for the option exactly_once, and creates it if needed. Without the option, it returns "".
-// The sandbox writes the marks; see runtime/session.
+// The sandbox writes the marks; see runtime/durable/session.
 func marksTable(ctx context.Context, to *connect.Target, server *pgconn.PgConn) (string, error) {
 	if !isExactlyOnce(to) {
 		return "", nil

@@ -85,7 +85,7 @@ func compilerVersion(root string) (string, error) {
 	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag, checkout.UnderMake())
 	for _, pattern := range []string{
 		"go.mod", "runtime/engine/*.patch", "runtime/frame/*.go", "runtime/host/*.go", "runtime/link/*.go", "runtime/module/*.go", "runtime/sandbox/*.go",
-		"runtime/unwind/*.go", "runtime/wasm/*.go",
+		"runtime/durable/unwind/*.go", "runtime/wasm/*.go",
 	} {
 		files, _ := fs.Glob(os.DirFS(root), pattern) // the pattern is valid
 		if len(files) == 0 {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windrow-dev/windrow/runtime/recordkey"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 )
 
 // Attempt is what CommitMarkers needs of the running attempt.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windrow-dev/windrow/runtime/recordkey"
+	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 )
 
 func TestStatements(t *testing.T) {
