@@ -101,7 +101,7 @@ wasm: ## build the example modules in bin/wasm/
 
 .PHONY: client
 client: ## compile the client for TypeScript if its sources have changed
-	@sdk/typescript/build.sh
+	@sdk/javascript/client/build.sh
 
 # In a new clone, the examples compile while the other parts download their packages.
 .PHONY: demo
@@ -188,7 +188,7 @@ UNRACED := /test/e2e /test/chaos /examples/ /runtime/language/
 # and tests. Some of them start other programs, which are built without the race detector.
 SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state \
 	/test/conformance /test/wasi /test/engine /test/guests /test/importrules /node/metrics /test/testnode /test/testsummary /test/readme \
-	/packaging /runtime/source /runtime/upload /runtime/wasm /sdk/guest/schema /sdk/javascript /sdk/python /sdk/typescript /sdk/wire \
+	/packaging /runtime/source /runtime/upload /runtime/wasm /sdk/guest/schema /sdk/javascript/tasks /sdk/python /sdk/javascript/client /sdk/wire \
 	/api/auth /api/msgpack /api/runs /api/settings /api/tasks /api/webhooks /cluster/backup /internal/keyring
 # These packages take longest with the race detector, so they start first.
 LONGESTRACED := ./cluster/store ./runtime/host ./cluster ./api

@@ -25,7 +25,7 @@ func TestClientTypes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	current(t, "../sdk/typescript/src/api.ts", []byte(typescriptTypes(d)))
+	current(t, "../sdk/javascript/client/src/api.ts", []byte(typescriptTypes(d)))
 	current(t, "../sdk/python/windrow/api.py", []byte(pythonTypes(t, d)))
 }
 

@@ -24,7 +24,7 @@ import (
 
 	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 	"github.com/windrow-dev/windrow/runtime/frame"
-	javascript "github.com/windrow-dev/windrow/sdk/javascript"
+	javascript "github.com/windrow-dev/windrow/sdk/javascript/tasks"
 	python "github.com/windrow-dev/windrow/sdk/python"
 )
 

@@ -72,18 +72,18 @@ const sdk = "../../sdk"
 func TestClients(t *testing.T) {
 	t.Parallel()
 	// Go repeats a test only if a file has changed that the test itself has seen.
-	for _, folder := range []string{"/python", "/typescript/dist", "/typescript/test"} {
+	for _, folder := range []string{"/python", "/javascript/client/dist", "/javascript/client/test"} {
 		_ = filepath.WalkDir(sdk+folder, func(_ string, _ fs.DirEntry, err error) error { return err }) // dist can be missing
 	}
 	for name, run := range map[string]runner{
 		"go":         runGo,
 		"python":     program(sdk+"/python", "python3", "-B", "-m", "tests.cases", "Client"),
 		"asyncio":    program(sdk+"/python", "python3", "-B", "-m", "tests.cases", "AsyncClient"),
-		"typescript": program(sdk+"/typescript", "node", "test/cases.js"),
+		"typescript": program(sdk+"/javascript/client", "node", "test/cases.js"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err != nil && name == "typescript" {
+			if _, err := os.Stat(sdk + "/javascript/client/dist/index.js"); err != nil && name == "typescript" {
 				t.Skip("needs the compiled client: install npm, then run make client")
 			}
 			n, namespace := shared.Get(t)

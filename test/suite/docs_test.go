@@ -54,7 +54,7 @@ func TestDocs_clientExamplesRun(t *testing.T) {
 			inFolder(t, sdk, "go", "vet", file)
 		}
 	}
-	if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err == nil {
+	if _, err := os.Stat(sdk + "/javascript/client/dist/index.js"); err == nil {
 		output["ts"] = runTypeScript(t, dir)
 	}
 	for language, text := range output {
@@ -70,7 +70,7 @@ func TestDocs_clientExamplesRun(t *testing.T) {
 // installed the client.
 func runTypeScript(t *testing.T, dir string) string {
 	t.Helper()
-	client, err := filepath.Abs(sdk + "/typescript")
+	client, err := filepath.Abs(sdk + "/javascript/client")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,9 +131,9 @@ func TestDocs_clientsHaveTheSameMethods(t *testing.T) {
 		t.Fatalf("only %d methods", len(typescript))
 	}
 	inFolder(t, sdk+"/python", "python3", "-B", "-c", "from windrow import AsyncClient, Client\n"+strings.Join(python, "\n"))
-	if _, err := os.Stat(sdk + "/typescript/dist/index.js"); err == nil {
+	if _, err := os.Stat(sdk + "/javascript/client/dist/index.js"); err == nil {
 		script := `import { Client } from "./dist/index.js"; for (const name of process.argv.slice(1)) if (!Client.prototype[name]) throw new Error(name);`
-		inFolder(t, sdk+"/typescript", "node", append([]string{"--input-type=module", "-e", script}, typescript...)...)
+		inFolder(t, sdk+"/javascript/client", "node", append([]string{"--input-type=module", "-e", script}, typescript...)...)
 	}
 }
 

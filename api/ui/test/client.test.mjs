@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { open } from './browser.mjs';
 import { startNode } from './node.mjs';
 
-const client = fileURLToPath(new URL('../../../sdk/typescript/dist/', import.meta.url));
+const client = fileURLToPath(new URL('../../../sdk/javascript/client/dist/', import.meta.url));
 const compiled = await access(client).then(
   () => true,
   () => false,

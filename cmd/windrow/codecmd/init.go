@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	windrow "github.com/windrow-dev/windrow/sdk"
-	"github.com/windrow-dev/windrow/sdk/javascript"
+	javascript "github.com/windrow-dev/windrow/sdk/javascript/tasks"
 )
 
 // templates contains the files of new projects by language. Their names end

@@ -1,4 +1,4 @@
-package javascript_test
+package tasks_test
 
 import (
 	"io/fs"

@@ -1,4 +1,4 @@
-package typescript_test
+package client_test
 
 import (
 	"io/fs"

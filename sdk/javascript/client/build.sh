@@ -5,9 +5,9 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 [ -f dist/index.js ] && [ -z "$(find src package-lock.json tsconfig.json -newer dist/index.js)" ] && exit
 if ! command -v npm >/dev/null; then
-	echo "sdk/typescript: not built, because npm is not installed"
+	echo "sdk/javascript/client: not built, because npm is not installed"
 	exit
 fi
-../../tools/npm-ci.sh .
+../../../tools/npm-ci.sh .
 rm -rf dist
 node_modules/.bin/tsc

@@ -1,6 +1,6 @@
-// Package javascript contains the JavaScript SDK, so that a node can run JavaScript
+// Package tasks contains the SDK for JavaScript tasks, so that a node can run JavaScript
 // modules without an installation. Its documentation is docs/guides/javascript.md.
-package javascript
+package tasks
 
 import "embed"
 
