@@ -10,7 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/msgpack"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -51,7 +51,7 @@ func (s *Server) wholeAnswer(resp *fasthttp.Response) (text []byte, free func(),
 	}
 	size := int64(max(resp.Header.ContentLength(), 0))
 	if !s.submitter.Memory.Take(2 * size) { // for the text and for the packed result
-		return nil, nil, submit.Refuse(wire.CodeBusy, "the node has no memory left for large responses: try again in a few seconds, or accept JSON")
+		return nil, nil, refusal.New(wire.CodeBusy, "the node has no memory left for large responses: try again in a few seconds, or accept JSON")
 	}
 	text = make([]byte, size)
 	if _, err := io.ReadFull(resp.BodyStream(), text); err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -27,7 +27,7 @@ func (s *Server) checkWithoutAuth(c *fiber.Ctx) error {
 		}
 	}
 	if origin := head.Peek(fiber.HeaderOrigin); len(origin) > 0 && !endpoint.OwnOrigin(origin, host) {
-		return submit.Refuse(wire.CodeForbiddenOrigin,
+		return refusal.New(wire.CodeForbiddenOrigin,
 			"cross-origin requests need authentication: start windrowd with --auth token. If this is the web UI behind a proxy, let the proxy pass on the Host header")
 	}
 	switch site := string(head.Peek("Sec-Fetch-Site")); site {
@@ -37,7 +37,7 @@ func (s *Server) checkWithoutAuth(c *fiber.Ctx) error {
 	if isNavigation(c) {
 		return nil
 	}
-	return submit.Refuse(wire.CodeForbiddenOrigin, "cross-site requests from browsers need authentication: start windrowd with --auth token")
+	return refusal.New(wire.CodeForbiddenOrigin, "cross-site requests from browsers need authentication: start windrowd with --auth token")
 }
 
 // isNavigation reports whether a user follows a link to the web UI. The page
@@ -71,7 +71,7 @@ func Direct(http11 bool, has func(header string) bool) error {
 	if sign == "" {
 		return nil
 	}
-	return submit.Refuse(wire.CodeForbiddenHost,
+	return refusal.New(wire.CodeForbiddenHost,
 		"requests through a proxy (%s) need authentication: start windrowd with --auth token, or with --insecure if the proxy authenticates its users", sign)
 }
 
@@ -80,10 +80,10 @@ func (s *Server) ownHost(names ...string) error {
 		switch {
 		case loopbackHost(host):
 		case !s.cfg.Insecure:
-			return submit.Refuse(wire.CodeForbiddenHost,
+			return refusal.New(wire.CodeForbiddenHost,
 				"without authentication, only requests to localhost, 127.0.0.1 or [::1] are accepted: use one of these addresses, or start windrowd with --auth token")
 		case !privateHost(host, s.cfg.Hosts):
-			return submit.Refuse(wire.CodeForbiddenHost, "without authentication, only requests to the node's IP address and its own names are accepted, "+
+			return refusal.New(wire.CodeForbiddenHost, "without authentication, only requests to the node's IP address and its own names are accepted, "+
 				"not to %q: start windrowd with --advertise-http %s, or with --auth token", endpoint.Clip(host), endpoint.Clip(host))
 		}
 	}

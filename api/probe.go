@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -15,7 +15,7 @@ func (s *Server) live(req *endpoint.Request) error { return req.HTTP.SendString(
 // ready reports whether the node can serve requests.
 func (s *Server) ready(req *endpoint.Request) error {
 	if err := s.backends.Probes.Ready(); err != nil {
-		return submit.Refuse(wire.CodeBusy, "the node is not ready: %v", err)
+		return refusal.New(wire.CodeBusy, "the node is not ready: %v", err)
 	}
 	if why := s.backends.Probes.LowDisk(); why != "" {
 		return req.HTTP.SendString("ok, but new work is refused: " + why + "\n")

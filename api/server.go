@@ -20,6 +20,7 @@ import (
 	"github.com/windrow-dev/windrow/api/signin"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/connlimit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -297,7 +298,7 @@ func (s *Server) enter(c *fiber.Ctx) (err error) {
 // one is known. The client of a new cluster must try again.
 func (s *Server) refuseToken(c *fiber.Ctx, err error) error {
 	if err == nil && s.cfg.Auth.Empty() {
-		return submit.Refuse(wire.CodeNoLeader, "the cluster has no tokens yet: it stores the first one as soon as it has a leader")
+		return refusal.New(wire.CodeNoLeader, "the cluster has no tokens yet: it stores the first one as soon as it has a leader")
 	}
 	if err == nil {
 		err = endpoint.Unauthorized()

@@ -14,7 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -439,7 +439,7 @@ func TestNodeErrors(t *testing.T) {
 		fmt.Errorf("p: %w", command.ErrUnknownOutcome): {504, "unknown_outcome"},
 		fmt.Errorf("p: %w", endpoint.ErrDiskFull):      {507, "disk_full"},
 		fmt.Errorf("p: %w", endpoint.ErrBusy):          {503, "busy"},
-		&submit.Error{Code: "conflict", Detail: "d"}:   {409, "conflict"},
+		&refusal.Error{Code: "conflict", Detail: "d"}:  {409, "conflict"},
 	} {
 		b := start(t, proposeTo(func(command.Command) error { return err }))
 		b.do("POST", "/v1/tasks", `{"task":"etl.load"}`).problem(want.status, want.code)

@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/reference"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -44,7 +44,7 @@ func (s *Server) ForTasks() *TaskAPI {
 		}
 	}
 	app.Use(func(*fiber.Ctx) error {
-		return submit.Refuse(wire.CodeForbidden, "tasks can only call these endpoints: %s", strings.Join(taskEndpoints, ", "))
+		return refusal.New(wire.CodeForbidden, "tasks can only call these endpoints: %s", strings.Join(taskEndpoints, ", "))
 	})
 	return &TaskAPI{app.Handler()}
 }
@@ -56,7 +56,7 @@ type namespaceKey struct{}
 func enterAsTask(c *fiber.Ctx) (err error) {
 	defer catch(&err)
 	if strings.HasPrefix(c.Path(), "/v1/state") && c.Query("task") != "" {
-		return submit.Refuse(wire.CodeForbidden, "tasks can only use shared keys here: remove ?task=")
+		return refusal.New(wire.CodeForbidden, "tasks can only use shared keys here: remove ?task=")
 	}
 	namespace, _ := c.Locals(namespaceKey{}).(string)
 	grant := auth.Grant{Role: "task", Rights: auth.Read | auth.Submit | auth.Operate, Namespaces: []string{namespace}}

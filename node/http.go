@@ -21,7 +21,7 @@ import (
 	"github.com/windrow-dev/windrow/api/ui"
 	"github.com/windrow-dev/windrow/api/workflows"
 	"github.com/windrow-dev/windrow/cluster/journal"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/node/doctor"
 	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/inspect"
@@ -169,10 +169,10 @@ func (u uploads) Accept(ctx context.Context, namespace, name, mediaType, sdk str
 	}
 	m, err := u.receiver.Receive(ctx, upload.Request{Namespace: namespace, Name: name, MediaType: mediaType, Body: body, Owner: owner, SDK: sdk})
 	if missing, ok := errors.AsType[*upload.MissingError](err); ok {
-		return m, &submit.Error{Code: wire.CodeMissingParts, Detail: missing.Error(), Missing: missing.Digests}
+		return m, &refusal.Error{Code: wire.CodeMissingParts, Detail: missing.Error(), Missing: missing.Digests}
 	}
 	if invalid, ok := errors.AsType[*upload.InvalidError](err); ok {
-		return m, submit.Refuse(wire.CodeInvalidModule, "%v", invalid)
+		return m, refusal.New(wire.CodeInvalidModule, "%v", invalid)
 	}
 	if errors.Is(err, host.ErrClosed) || errors.Is(err, host.ErrBusy) {
 		return m, fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
@@ -236,7 +236,7 @@ func (r eventReader) NewestEvent() string { return r.journal.Newest().String() }
 func (r eventReader) FollowEvents(ctx context.Context, after string, fn func(*streams.Event) error, idle func() error) error {
 	id, err := journal.ParseID(after)
 	if err != nil {
-		return &submit.Error{Code: wire.CodeBadRequest, Detail: err.Error()}
+		return &refusal.Error{Code: wire.CodeBadRequest, Detail: err.Error()}
 	}
 	err = r.journal.Follow(ctx, id, func(e *journal.Event) error {
 		out := streams.Event{ID: e.ID.String(), Time: e.Time, Namespace: e.Namespace, TaskID: e.Transition.ID, Task: e.Task,

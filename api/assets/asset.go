@@ -10,7 +10,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -37,7 +37,7 @@ func (h *Handlers) sendAsset(req *endpoint.Request) error {
 	all := h.knownAssets(of.Namespace)
 	i, known := slices.BinarySearchFunc(all, of.Name, func(a wire.Asset, name string) int { return strings.Compare(a.Name, name) })
 	if !known {
-		return submit.Refuse(wire.CodeNotFound, "no asset %q in namespace %q: POST /v1/assets/%s/events creates it", of.Name, of.Namespace, of.Name)
+		return refusal.New(wire.CodeNotFound, "no asset %q in namespace %q: POST /v1/assets/%s/events creates it", of.Name, of.Namespace, of.Name)
 	}
 	a := all[i]
 	for _, e := range events {

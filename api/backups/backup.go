@@ -11,6 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -25,7 +26,7 @@ func (h *Handlers) getBackup(req *endpoint.Request) error {
 	}
 	if from.After != "" {
 		if !submit.IsDigest(from.After) || since == 0 {
-			return submit.Refuse(wire.CodeBadRequest, "to continue a backup, set after to the digest of its last complete blob, and since to its created_at")
+			return refusal.New(wire.CodeBadRequest, "to continue a backup, set after to the digest of its last complete blob, and since to its created_at")
 		}
 		from.Since = time.Unix(0, since)
 	}
@@ -65,7 +66,7 @@ func (h *Handlers) checkRestore(req *endpoint.Request) error {
 func (h *Handlers) putBlob(req *endpoint.Request) error {
 	digest, err := url.PathUnescape(req.Param("digest"))
 	if err != nil || !submit.IsDigest(digest) {
-		return submit.Refuse(wire.CodeBadRequest, `invalid digest %q: use "sha256:" and 64 lower-case hexadecimal digits`, endpoint.Clip(req.Param("digest")))
+		return refusal.New(wire.CodeBadRequest, `invalid digest %q: use "sha256:" and 64 lower-case hexadecimal digits`, endpoint.Clip(req.Param("digest")))
 	}
 	limits := h.submitter.Limits()
 	in, err := endpoint.UploadBlob(req, digest, max(h.maxModule, limits.Value, limits.Files, wire.RestorePart), wire.TypeBinary)
@@ -74,7 +75,7 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	}
 	err = h.backend.PutRestored(req.Context, digest, in)
 	if errors.Is(err, endpoint.ErrDigest) {
-		return submit.Refuse(wire.CodeDigestMismatch, "digest mismatch: the body does not match %s", digest)
+		return refusal.New(wire.CodeDigestMismatch, "digest mismatch: the body does not match %s", digest)
 	}
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -28,7 +29,7 @@ func accessOf(c *fiber.Ctx) *auth.Access {
 
 // Unauthorized refuses a request without a valid token.
 func Unauthorized() error {
-	return submit.Refuse(wire.CodeUnauthorized, "send the header Authorization: Bearer TOKEN, with a token that is neither revoked nor expired. "+
+	return refusal.New(wire.CodeUnauthorized, "send the header Authorization: Bearer TOKEN, with a token that is neither revoked nor expired. "+
 		"windrow auth token create creates one. The administrator's token is in the data directory of the node that was started first")
 }
 
@@ -47,14 +48,14 @@ func (req *Request) Authorize(needs auth.Right) error {
 	allowed := a.With(needs)
 	switch {
 	case len(allowed.Grants) == 0:
-		return submit.Refuse(wire.CodeForbidden, "%s has the role %s, which lacks the right %q: %s", senderOf(a), a.Roles(), needs, adviceFor(a))
+		return refusal.New(wire.CodeForbidden, "%s has the role %s, which lacks the right %q: %s", senderOf(a), a.Roles(), needs, adviceFor(a))
 	case namespace != "" && !a.Sees(namespace):
-		return submit.Refuse(wire.CodeForbidden, "%s gives no access to namespace %q, only to %s: %s", senderOf(a), Clip(namespace),
+		return refusal.New(wire.CodeForbidden, "%s gives no access to namespace %q, only to %s: %s", senderOf(a), Clip(namespace),
 			Clip(strings.Join(a.Namespaces(), ", ")), adviceFor(a))
 	case namespace != "" && !allowed.Sees(namespace):
-		return submit.Refuse(wire.CodeForbidden, "%s lacks the right %q in namespace %q: %s", senderOf(a), needs, Clip(namespace), adviceFor(a))
+		return refusal.New(wire.CodeForbidden, "%s lacks the right %q in namespace %q: %s", senderOf(a), needs, Clip(namespace), adviceFor(a))
 	case namespace == "" && !e.has(Filters) && !allowed.SeesAll():
-		return submit.Refuse(wire.CodeForbidden, "%s is limited to some namespaces, but this request concerns the whole cluster: %s", senderOf(a), adviceFor(a))
+		return refusal.New(wire.CodeForbidden, "%s is limited to some namespaces, but this request concerns the whole cluster: %s", senderOf(a), adviceFor(a))
 	}
 	req.Access = allowed
 	return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -61,7 +61,7 @@ func TestAudit_keepsTheChangesOfOthersDuringAFlood(t *testing.T) {
 		err    error
 		tokens int
 	}{
-		"refused requests":          {change, submit.Refuse(wire.CodeForbidden, "no"), 4 * maxAuditEntries},
+		"refused requests":          {change, refusal.New(wire.CodeForbidden, "no"), 4 * maxAuditEntries},
 		"changes with a low right":  {&Endpoint{Path: "/v1/runs/:id/cancel", Needs: auth.Submit, Traits: Writes}, nil, 4 * maxAuditEntries},
 		"one token with this right": {change, nil, 1},
 	} {

@@ -17,6 +17,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -64,7 +65,7 @@ func (h *Body) take(size int64) error {
 		return nil
 	}
 	if !h.from.TakeFor(h.tenant, size-h.taken) {
-		return submit.Refuse(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
+		return refusal.New(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
 	}
 	h.taken = size
 	return nil
@@ -128,7 +129,7 @@ func (req *Request) Value() ([]byte, error) {
 	}
 	defer body.Free()
 	if len(body.Bytes) > queue.MaxInline {
-		return nil, submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
+		return nil, refusal.New(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
 	}
 	value := []byte("null")
 	if len(body.Bytes) > 0 {
@@ -153,7 +154,7 @@ func (req *Request) checkType(types ...string) error {
 		return nil
 	}
 	given := cmp.Or(string(req.HTTP.Request().Header.ContentType()), "none")
-	return submit.Refuse(wire.CodeUnsupportedType, "unsupported Content-Type: use %s, not %q", strings.Join(types, " or "), given)
+	return refusal.New(wire.CodeUnsupportedType, "unsupported Content-Type: use %s, not %q", strings.Join(types, " or "), given)
 }
 
 // Body reads a body of one of the types, decompressed, with up to limit bytes.
@@ -249,7 +250,7 @@ func (req *Request) Upload(limit int64, types ...string) (io.ReadCloser, error) 
 	head := &req.HTTP.Request().Header
 	in, n := req.HTTP.Context().RequestBodyStream(), int64(head.ContentLength())
 	if in == nil || n == 0 {
-		return nil, submit.Refuse(wire.CodeBadRequest, "the body is empty: send the bytes as the request body")
+		return nil, refusal.New(wire.CodeBadRequest, "the body is empty: send the bytes as the request body")
 	}
 	r, err := newBodyReader(req.newMinRateReader(in), n, string(head.Peek(fiber.HeaderContentEncoding)), limit)
 	if err != nil {
@@ -286,7 +287,7 @@ func (req *Request) uploadSlot() (uploadSlot, error) {
 	slots := req.service.Uploads
 	slot, ok := slots.take(ctx, Tenant(req))
 	if !ok {
-		return slot, submit.Refuse(wire.CodeBusy, "too many uploads at the same time (limit %d, and %d per namespace): try again in a few seconds",
+		return slot, refusal.New(wire.CodeBusy, "too many uploads at the same time (limit %d, and %d per namespace): try again in a few seconds",
 			cap(slots.all), slots.perTenant)
 	}
 	return slot, nil
@@ -313,7 +314,7 @@ func newBodyReader(in io.Reader, length int64, encoding string, limit int64) (*b
 		}
 		r.out, r.close = z, z.Close
 	default:
-		return nil, submit.Refuse(wire.CodeUnsupportedType, "Content-Encoding %q is not supported: use gzip, zstd or none", encoding)
+		return nil, refusal.New(wire.CodeUnsupportedType, "Content-Encoding %q is not supported: use gzip, zstd or none", encoding)
 	}
 	return r, nil
 }
@@ -339,9 +340,9 @@ func (r *bodyReader) explain(err error) error {
 	case r.wire.failed:
 		return cutShort(err)
 	case errors.Is(err, zstd.ErrWindowSizeExceeded):
-		return submit.Refuse(wire.CodeBadRequest, "the zstd window is larger than 8 MiB: compress the body with a smaller window")
+		return refusal.New(wire.CodeBadRequest, "the zstd window is larger than 8 MiB: compress the body with a smaller window")
 	}
-	return submit.Refuse(wire.CodeBadRequest, "the body is not a complete %s stream: %v", r.encoding, err)
+	return refusal.New(wire.CodeBadRequest, "the body is not a complete %s stream: %v", r.encoding, err)
 }
 
 // limited counts the bytes that the connection delivers.
@@ -367,11 +368,11 @@ func (l *limited) Read(p []byte) (int, error) {
 }
 
 func tooLarge(limit int64) error {
-	return submit.Refuse(wire.CodeTooLarge, "the body is too large: the limit is %d bytes after decompression", limit)
+	return refusal.New(wire.CodeTooLarge, "the body is too large: the limit is %d bytes after decompression", limit)
 }
 
 func cutShort(err error) error {
-	return submit.Refuse(wire.CodeTimeout, "the body ended early or arrived too slowly: send it again (%v)", err)
+	return refusal.New(wire.CodeTimeout, "the body ended early or arrived too slowly: send it again (%v)", err)
 }
 
 // maxDrainBytes and drainTime limit the part of a refused body that is read.

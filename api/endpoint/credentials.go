@@ -7,7 +7,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/windrow-dev/windrow/api/auth"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -36,7 +36,7 @@ func (s *Service) credentials(c *fiber.Ctx) ([]byte, error) {
 		return nil, nil
 	}
 	if !fromOwnPage(head) {
-		return nil, submit.Refuse(wire.CodeForbiddenOrigin,
+		return nil, refusal.New(wire.CodeForbiddenOrigin,
 			"pages of other sites cannot use your sign-in: send a token. If this is the web UI behind a proxy, let the proxy pass on the Host header")
 	}
 	return append([]byte("Bearer "), token...), nil

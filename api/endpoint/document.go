@@ -4,7 +4,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -100,5 +100,5 @@ func (req *Request) save(put *command.PutDocument) (command.Result, error) {
 }
 
 func changed(kind string) error {
-	return submit.Refuse(wire.CodeConflict, "this %s was changed by other requests at the same time: try again", kind)
+	return refusal.New(wire.CodeConflict, "this %s was changed by other requests at the same time: try again", kind)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -40,7 +41,7 @@ func ReadForm(req *Request, submitter *submit.Submitter, limit int64, advice str
 	_, params, _ := mime.ParseMediaType(req.Header(fiber.HeaderContentType))
 	boundary := params["boundary"]
 	if boundary == "" {
-		return nil, submit.Refuse(wire.CodeBadRequest, "the Content-Type of the form has no boundary: let your HTTP client set this header")
+		return nil, refusal.New(wire.CodeBadRequest, "the Content-Type of the form has no boundary: let your HTTP client set this header")
 	}
 	r := formReader{req: req, submitter: submitter, maxJSON: limit, advice: advice, left: submitter.Limits().Files}
 	maxBody := r.left + limit + FormOverhead
@@ -119,17 +120,17 @@ func (r *formReader) readPart(form *Form, part *multipart.Part) error {
 	isJSON := name == r.req.endpoint.Body.FormPart
 	switch encoding := part.Header.Get("Content-Transfer-Encoding"); {
 	case encoding != "" && encoding != "binary" && encoding != "8bit" && encoding != "7bit":
-		return submit.Refuse(wire.CodeUnsupportedType, "the part %q has a Content-Transfer-Encoding: send its bytes unchanged", Clip(name))
+		return refusal.New(wire.CodeUnsupportedType, "the part %q has a Content-Transfer-Encoding: send its bytes unchanged", Clip(name))
 	case form.files[name] != "" || isJSON && form.JSON.Bytes != nil:
-		return submit.Refuse(wire.CodeBadRequest, "the form has two parts named %q: give each file its own name", Clip(name))
+		return refusal.New(wire.CodeBadRequest, "the form has two parts named %q: give each file its own name", Clip(name))
 	case isJSON:
-		exceeded := submit.Refuse(wire.CodeTooLarge, "the part %q is larger than %d bytes. %s", name, r.maxJSON, r.advice)
+		exceeded := refusal.New(wire.CodeTooLarge, "the part %q is larger than %d bytes. %s", name, r.maxJSON, r.advice)
 		return form.JSON.fill(&partReader{part, r.maxJSON, exceeded}, r.maxJSON)
 	case part.FileName() == "":
-		return submit.Refuse(wire.CodeBadRequest, "the part %q is not a file, because it has no filename: send JSON in the part %q, "+
+		return refusal.New(wire.CodeBadRequest, "the part %q is not a file, because it has no filename: send JSON in the part %q, "+
 			"and files as in curl -F NAME=@PATH", Clip(name), r.req.endpoint.Body.FormPart)
 	case len(form.files) == queue.MaxFiles:
-		return submit.Refuse(wire.CodeTooLarge, "the form has more than %d files: pack them into an archive", queue.MaxFiles)
+		return refusal.New(wire.CodeTooLarge, "the form has more than %d files: pack them into an archive", queue.MaxFiles)
 	}
 	if err := queue.CheckFileName(name); err != nil {
 		return FieldError("files", err.Error())
@@ -142,14 +143,14 @@ func (r *formReader) readPart(form *Form, part *multipart.Part) error {
 }
 
 func (r *formReader) filesTooLarge() error {
-	return submit.Refuse(wire.CodeTooLarge, "the files are larger than %d bytes in total: send smaller ones, or raise --max-files", r.submitter.Limits().Files)
+	return refusal.New(wire.CodeTooLarge, "the files are larger than %d bytes in total: send smaller ones, or raise --max-files", r.submitter.Limits().Files)
 }
 
 func brokenForm(err error) error {
-	if _, explained := errors.AsType[*submit.Error](err); explained {
+	if _, explained := errors.AsType[*refusal.Error](err); explained {
 		return err
 	}
-	return submit.Refuse(wire.CodeBadRequest, "the form is incomplete or malformed: send it again (%.200s)", err)
+	return refusal.New(wire.CodeBadRequest, "the form is incomplete or malformed: send it again (%.200s)", err)
 }
 
 // partReader limits the size of a part, and makes its errors those of the client.
@@ -197,7 +198,7 @@ func UploadBlob(req *Request, digest string, limit int64, types ...string) (io.R
 	case digest == emptyDigest && length == 0:
 		return UploadAgain(req, http.NoBody)
 	case length > limit:
-		return nil, submit.Refuse(wire.CodeTooLarge, "the blob is larger than %d bytes: to accept it, raise --max-files", limit)
+		return nil, refusal.New(wire.CodeTooLarge, "the blob is larger than %d bytes: to accept it, raise --max-files", limit)
 	}
 	return req.Upload(limit, types...)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -24,7 +25,7 @@ func (req *Request) idempotency(key string, body ...[]byte) (*command.Idempotenc
 		return nil, nil
 	}
 	if len(key) > submit.MaxKey {
-		return nil, submit.Refuse(wire.CodeBadRequest, "the Idempotency-Key has %d bytes; the limit is %d. Use a hash of it", len(key), submit.MaxKey)
+		return nil, refusal.New(wire.CodeBadRequest, "the Idempotency-Key has %d bytes; the limit is %d. Use a hash of it", len(key), submit.MaxKey)
 	}
 	sum := sha256.New()
 	for _, b := range body {
@@ -34,7 +35,7 @@ func (req *Request) idempotency(key string, body ...[]byte) (*command.Idempotenc
 	if text := req.Header(wire.HeaderKeyTTL); text != "" {
 		ttl, err := wire.ParseDuration(text)
 		if err != nil || ttl <= 0 {
-			return nil, submit.Refuse(wire.CodeBadRequest, "invalid %s %q: use a duration such as 5m", wire.HeaderKeyTTL, Clip(text))
+			return nil, refusal.New(wire.CodeBadRequest, "invalid %s %q: use a duration such as 5m", wire.HeaderKeyTTL, Clip(text))
 		}
 		i.Brief = ttl.Std() <= briefKey
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/api/msgpack"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -37,11 +37,11 @@ func msgpackToJSON(r io.Reader) io.Reader { return msgpack.NewReader(r) }
 func (u *msgpackBody) Read(p []byte) (int, error) {
 	n, err := u.in.Read(p)
 	if int64(n) > u.left {
-		return 0, submit.Refuse(wire.CodeTooLarge, "the body is too large: the limit is %d bytes, counted as JSON", u.limit)
+		return 0, refusal.New(wire.CodeTooLarge, "the body is too large: the limit is %d bytes, counted as JSON", u.limit)
 	}
 	u.left -= int64(n)
 	if broken := (*msgpack.Error)(nil); errors.As(err, &broken) {
-		return n, submit.Refuse(wire.CodeBadRequest, "the body is not valid MessagePack, or cannot be converted to JSON: %v", broken)
+		return n, refusal.New(wire.CodeBadRequest, "the body is not valid MessagePack, or cannot be converted to JSON: %v", broken)
 	}
 	return n, err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -48,7 +49,7 @@ func (req *Request) Flag(name string) (bool, error) {
 	case "false", "0":
 		return false, nil
 	default:
-		return false, submit.Refuse(wire.CodeBadRequest, "?%s=%s must be true or false", name, Clip(text))
+		return false, refusal.New(wire.CodeBadRequest, "?%s=%s must be true or false", name, Clip(text))
 	}
 }
 
@@ -61,7 +62,7 @@ func (req *Request) Number(name string, highest, usual int) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > highest {
-		return 0, submit.Refuse(wire.CodeBadRequest, "?%s=%s must be a whole number from 1 to %d", name, Clip(text), highest)
+		return 0, refusal.New(wire.CodeBadRequest, "?%s=%s must be a whole number from 1 to %d", name, Clip(text), highest)
 	}
 	return n, nil
 }
@@ -81,7 +82,7 @@ func (req *Request) Time(name string) (int64, error) {
 	}
 	e, err := wire.ParseExpires(text)
 	if err != nil {
-		return 0, submit.Refuse(wire.CodeBadRequest, "?%s: %v", name, err)
+		return 0, refusal.New(wire.CodeBadRequest, "?%s: %v", name, err)
 	}
 	if !e.At.IsZero() {
 		return e.At.UnixNano(), nil
@@ -98,10 +99,10 @@ func (req *Request) namespace() (string, error) {
 	case name == "":
 		name = header
 	case header != "" && header != name:
-		return "", submit.Refuse(wire.CodeBadRequest, "%s is %q, but ?namespace= is %q: use one of them", wire.HeaderNamespace, Clip(header), Clip(name))
+		return "", refusal.New(wire.CodeBadRequest, "%s is %q, but ?namespace= is %q: use one of them", wire.HeaderNamespace, Clip(header), Clip(name))
 	}
 	if !submit.IsLowerName(name) {
-		return "", submit.Refuse(wire.CodeBadRequest, "invalid namespace %q: use a lower-case letter, followed by up to 62 of a-z, 0-9, _ and -", Clip(name))
+		return "", refusal.New(wire.CodeBadRequest, "invalid namespace %q: use a lower-case letter, followed by up to 62 of a-z, 0-9, _ and -", Clip(name))
 	}
 	return name, nil
 }
@@ -113,7 +114,7 @@ func (req *Request) minIndex() (uint64, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, submit.Refuse(wire.CodeBadRequest, "invalid min_index %q: pass the value of the %s header", Clip(text), wire.HeaderIndex)
+		return 0, refusal.New(wire.CodeBadRequest, "invalid min_index %q: pass the value of the %s header", Clip(text), wire.HeaderIndex)
 	}
 	return n, nil
 }
@@ -129,10 +130,10 @@ func (req *Request) wait() (wait time.Duration, given bool, err error) {
 	}
 	d, err := wire.ParseDuration(text)
 	if err != nil {
-		return 0, false, submit.Refuse(wire.CodeBadRequest, "?wait: %v", err)
+		return 0, false, refusal.New(wire.CodeBadRequest, "?wait: %v", err)
 	}
 	if d.Std() > MaxWait {
-		return 0, false, submit.Refuse(wire.CodeBadRequest, "?wait=%s is too long: the limit is %s. Repeat the request to wait longer", Clip(text),
+		return 0, false, refusal.New(wire.CodeBadRequest, "?wait=%s is too long: the limit is %s. Repeat the request to wait longer", Clip(text),
 			wire.Duration(MaxWait))
 	}
 	return d.Std(), true, nil
@@ -153,7 +154,7 @@ func (req *Request) cursor() (string, error) {
 
 // BadCursor refuses the cursor of the request.
 func (req *Request) BadCursor() error {
-	return submit.Refuse(wire.CodeBadRequest, "invalid cursor %q: pass next_cursor from the previous page unchanged", Clip(req.Query("cursor")))
+	return refusal.New(wire.CodeBadRequest, "invalid cursor %q: pass next_cursor from the previous page unchanged", Clip(req.Query("cursor")))
 }
 
 // Cursor encodes the place where the next page starts. Clients see no structure in

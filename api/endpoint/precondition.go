@@ -7,7 +7,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -23,19 +23,19 @@ func (req *Request) readPrecondition(e *Endpoint) error {
 	match, noneMatch := req.Header(fiber.HeaderIfMatch), req.Header(fiber.HeaderIfNoneMatch)
 	switch {
 	case match != "" && !e.takes("if_match"):
-		return submit.Refuse(wire.CodeBadRequest, "this endpoint does not support If-Match: remove the header")
+		return refusal.New(wire.CodeBadRequest, "this endpoint does not support If-Match: remove the header")
 	case noneMatch != "" && !e.takes("if_none_match"):
-		return submit.Refuse(wire.CodeBadRequest, "this endpoint does not support If-None-Match: remove the header")
+		return refusal.New(wire.CodeBadRequest, "this endpoint does not support If-None-Match: remove the header")
 	case noneMatch != "" && noneMatch != "*":
-		return submit.Refuse(wire.CodeBadRequest, "If-None-Match must be *: to require a version, use If-Match")
+		return refusal.New(wire.CodeBadRequest, "If-None-Match must be *: to require a version, use If-Match")
 	case noneMatch != "" && match != "":
-		return submit.Refuse(wire.CodeConflict, "If-Match and If-None-Match contradict each other: send only one of them")
+		return refusal.New(wire.CodeConflict, "If-Match and If-None-Match contradict each other: send only one of them")
 	case noneMatch != "":
 		req.IfVersion = command.NoVersion
 	case match != "":
 		version, err := strconv.ParseUint(strings.Trim(strings.TrimPrefix(match, "W/"), `"`), 10, 31)
 		if err != nil || version == 0 {
-			return submit.Refuse(wire.CodeBadRequest, `If-Match: %s is not a valid version: use the version that you read, such as "3"`, Clip(match))
+			return refusal.New(wire.CodeBadRequest, `If-Match: %s is not a valid version: use the version that you read, such as "3"`, Clip(match))
 		}
 		req.IfVersion = uint32(version)
 	}

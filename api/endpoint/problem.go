@@ -7,7 +7,7 @@ import (
 	"github.com/gofiber/fiber/v2"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -91,8 +91,8 @@ func ProblemOf(err error) wire.Problem {
 	return wire.Problem{Title: p.Title, Status: p.Status, Detail: e.Detail, Code: e.Code, Field: e.Field, Line: e.Line, ID: e.ID, Missing: e.Missing}
 }
 
-func asError(err error) *submit.Error {
-	if e := submit.ErrorOf(err); e != nil {
+func asError(err error) *refusal.Error {
+	if e := refusal.Of(err); e != nil {
 		return e
 	}
 	if e, ok := errors.AsType[*fiber.Error](err); ok {
@@ -101,41 +101,41 @@ func asError(err error) *submit.Error {
 	return ofNode(err)
 }
 
-func ofNode(err error) *submit.Error {
+func ofNode(err error) *refusal.Error {
 	switch {
 	case errors.Is(err, command.ErrUnknownOutcome):
-		return submit.Refuse(wire.CodeUnknownOutcome, "the request may have taken effect: repeat it with the same Idempotency-Key, or check the result")
+		return refusal.New(wire.CodeUnknownOutcome, "the request may have taken effect: repeat it with the same Idempotency-Key, or check the result")
 	case errors.Is(err, command.ErrNoLeader):
-		return submit.Refuse(wire.CodeNoLeader, "nothing was changed: try again in a few seconds. If this continues, see GET /v1/cluster")
+		return refusal.New(wire.CodeNoLeader, "nothing was changed: try again in a few seconds. If this continues, see GET /v1/cluster")
 	case errors.Is(err, ErrDiskFull):
-		return submit.Refuse(wire.CodeDiskFull, "nothing was changed: free disk space in the data directory of this node, and try again")
+		return refusal.New(wire.CodeDiskFull, "nothing was changed: free disk space in the data directory of this node, and try again")
 	case errors.Is(err, ErrBusy):
-		return submit.Refuse(wire.CodeBusy, "nothing was changed: try again in a few seconds, or send smaller requests")
+		return refusal.New(wire.CodeBusy, "nothing was changed: try again in a few seconds, or send smaller requests")
 	case errors.Is(err, ErrNotFound):
-		return submit.Refuse(wire.CodeNotFound, "the requested object does not exist")
+		return refusal.New(wire.CodeNotFound, "the requested object does not exist")
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return submit.Refuse(wire.CodeBusy, "the node did not respond in time, or is shutting down: try again, or use another node")
+		return refusal.New(wire.CodeBusy, "the node did not respond in time, or is shutting down: try again, or use another node")
 	}
-	return &submit.Error{Code: wire.CodeInternal}
+	return &refusal.Error{Code: wire.CodeInternal}
 }
 
 // ofFiber converts errors of Fiber and fasthttp.
-func ofFiber(e *fiber.Error) *submit.Error {
+func ofFiber(e *fiber.Error) *refusal.Error {
 	switch e.Code {
 	case fiber.StatusNotFound:
-		return submit.Refuse(wire.CodeNoRoute, "no endpoint has this path: GET /docs lists all endpoints")
+		return refusal.New(wire.CodeNoRoute, "no endpoint has this path: GET /docs lists all endpoints")
 	case fiber.StatusMethodNotAllowed:
-		return submit.Refuse(wire.CodeMethodNotAllowed, "the Allow header lists the methods of this endpoint")
+		return refusal.New(wire.CodeMethodNotAllowed, "the Allow header lists the methods of this endpoint")
 	case fiber.StatusRequestEntityTooLarge:
-		return submit.Refuse(wire.CodeTooLarge, "the body is larger than any endpoint accepts: send less, or raise --max-files, --max-value or --max-module")
+		return refusal.New(wire.CodeTooLarge, "the body is larger than any endpoint accepts: send less, or raise --max-files, --max-value or --max-module")
 	case fiber.StatusRequestHeaderFieldsTooLarge:
-		return submit.Refuse(wire.CodeHeaderTooLarge, "the request line and headers are too large: the limit is %d bytes", HeaderLimit)
+		return refusal.New(wire.CodeHeaderTooLarge, "the request line and headers are too large: the limit is %d bytes", HeaderLimit)
 	case fiber.StatusRequestTimeout, fiber.StatusBadGateway:
-		return submit.Refuse(wire.CodeTimeout, "the request arrived too slowly: send it again, or in smaller parts")
+		return refusal.New(wire.CodeTimeout, "the request arrived too slowly: send it again, or in smaller parts")
 	case fiber.StatusInternalServerError:
-		return &submit.Error{Code: wire.CodeInternal}
+		return &refusal.Error{Code: wire.CodeInternal}
 	}
-	return submit.Refuse(wire.CodeBadRequest, "not a valid HTTP/1.1 request: check the method, path and headers")
+	return refusal.New(wire.CodeBadRequest, "not a valid HTTP/1.1 request: check the method, path and headers")
 }
 
 // Refused turns a refusal of the state machine into an Error. It returns nil if the
@@ -144,7 +144,7 @@ func Refused(r *command.Result) error {
 	if r.Code == command.OK {
 		return nil
 	}
-	e := &submit.Error{Code: string(r.Code), Detail: r.Detail}
+	e := &refusal.Error{Code: string(r.Code), Detail: r.Detail}
 	if len(r.IDs) > 0 {
 		e.ID = r.IDs[0].String()
 	}

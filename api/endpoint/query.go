@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -24,7 +24,7 @@ func (req *Request) checkQuery() error {
 	for key := range req.HTTP.Context().QueryArgs().All() {
 		name := string(key)
 		if !slices.Contains(req.declared, name) && !slices.Contains(commonQuery, name) {
-			return submit.Refuse(wire.CodeBadRequest, "unknown query parameter %q: %s", Clip(name), req.adviseOnQuery(name))
+			return refusal.New(wire.CodeBadRequest, "unknown query parameter %q: %s", Clip(name), req.adviseOnQuery(name))
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -155,7 +156,7 @@ func (req *Request) object() (err error) {
 				return err
 			}
 		}
-		return submit.Refuse(wire.CodeNotFound, "invalid %s id %q: GET /v1/%[1]ss lists the ids", kind, Clip(req.Param("id")))
+		return refusal.New(wire.CodeNotFound, "invalid %s id %q: GET /v1/%[1]ss lists the ids", kind, Clip(req.Param("id")))
 	default:
 		req.Name = req.Param("name")
 		valid := submit.IsName
@@ -174,7 +175,7 @@ var hasID = map[string]bool{"task": true, "run": true, "backfill": true}
 
 // BadName refuses the name of an object in the path.
 func BadName(kind, name string) error {
-	return submit.Refuse(wire.CodeBadRequest, "%q is not a valid %s name: %s", Clip(name), kind, submit.NameRules[kind])
+	return refusal.New(wire.CodeBadRequest, "%q is not a valid %s name: %s", Clip(name), kind, submit.NameRules[kind])
 }
 
 // Start must be called after the body is read. It reads the idempotency key,
@@ -244,7 +245,7 @@ func (req *Request) Sync(usual Consistency) error {
 	case wire.Linearizable:
 		level = Linearizable
 	default:
-		return submit.Refuse(wire.CodeBadRequest, "invalid consistency %q: use stale or linearizable", Clip(asked))
+		return refusal.New(wire.CodeBadRequest, "invalid consistency %q: use stale or linearizable", Clip(asked))
 	}
 	minIndex, err := req.minIndex()
 	if err != nil {

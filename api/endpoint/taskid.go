@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -28,7 +28,7 @@ func (req *Request) TaskID(text string) (queue.ID, error) {
 			return id, err
 		}
 	}
-	return id, submit.Refuse(wire.CodeNotFound,
+	return id, refusal.New(wire.CodeNotFound,
 		"no task with the id %q in namespace %q: it never existed, or was deleted after its result_ttl", Clip(text), req.Namespace)
 }
 
@@ -62,5 +62,5 @@ func (req *Request) findShort(text, kind string) (id queue.ID, ok bool, err erro
 	for i := range ids {
 		names[i] = ids[i].String()
 	}
-	return id, false, submit.Refuse(wire.CodeAmbiguousID, "%q is the short id of several %ss: %s. Use more characters", text, kind, strings.Join(names, ", "))
+	return id, false, refusal.New(wire.CodeAmbiguousID, "%q is the short id of several %ss: %s. Use more characters", text, kind, strings.Join(names, ", "))
 }

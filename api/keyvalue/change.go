@@ -10,7 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -87,7 +87,7 @@ func (h *Handlers) change(req *endpoint.Request) error {
 func propose(req *endpoint.Request, task string, changes ...queue.StateChange) error {
 	c := &command.ChangeState{Namespace: req.Namespace, Task: task, Changes: changes, Idem: req.Idempotency}
 	if size := command.SizeOf(c); size > queue.CommandSize {
-		return submit.Refuse(wire.CodeTooLarge, "the changes have %d KiB together; the limit is %d KiB: send them in several requests", size>>10,
+		return refusal.New(wire.CodeTooLarge, "the changes have %d KiB together; the limit is %d KiB: send them in several requests", size>>10,
 			queue.CommandSize>>10)
 	}
 	_, index, err := req.Propose(c)

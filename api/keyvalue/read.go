@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -16,7 +17,7 @@ import (
 func taskOf(req *endpoint.Request) (string, error) {
 	task := req.Query("task")
 	if task != "" && !submit.IsTaskName(task) {
-		return "", submit.Refuse(wire.CodeBadRequest, "?task=%s must be the name of a task, such as orders.sync", endpoint.Clip(task))
+		return "", refusal.New(wire.CodeBadRequest, "?task=%s must be the name of a task, such as orders.sync", endpoint.Clip(task))
 	}
 	return task, nil
 }
@@ -27,10 +28,10 @@ func nameOf(req *endpoint.Request) (task, key string, err error) {
 		return "", "", err
 	}
 	if key, err = url.PathUnescape(req.Param("key")); err != nil {
-		return "", "", submit.Refuse(wire.CodeBadRequest, "the key in the path is not encoded correctly: %v", err)
+		return "", "", refusal.New(wire.CodeBadRequest, "the key in the path is not encoded correctly: %v", err)
 	}
 	if err := (&queue.StateChange{Key: key}).Check(); err != nil {
-		return "", "", submit.Refuse(wire.CodeBadRequest, "%v", err)
+		return "", "", refusal.New(wire.CodeBadRequest, "%v", err)
 	}
 	return task, key, nil
 }
@@ -49,10 +50,10 @@ func (h *Handlers) send(req *endpoint.Request, task, key string) error {
 	case err != nil:
 		return err
 	case !ok && task == "":
-		return submit.Refuse(wire.CodeNotFound, "no shared state key %q in namespace %q. For a key of a task, add ?task=MODULE.TASK", endpoint.Clip(key),
+		return refusal.New(wire.CodeNotFound, "no shared state key %q in namespace %q. For a key of a task, add ?task=MODULE.TASK", endpoint.Clip(key),
 			req.Namespace)
 	case !ok:
-		return submit.Refuse(wire.CodeNotFound, "task %s has no state key %q in namespace %q", task, endpoint.Clip(key), req.Namespace)
+		return refusal.New(wire.CodeNotFound, "task %s has no state key %q in namespace %q", task, endpoint.Clip(key), req.Namespace)
 	}
 	return req.Send(http.StatusOK, entryOf(&e))
 }

@@ -11,13 +11,14 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 func digestOf(req *endpoint.Request) (string, error) {
 	digest, err := url.PathUnescape(req.Param("digest"))
 	if err != nil || !submit.IsDigest(digest) {
-		return "", submit.Refuse(wire.CodeBadRequest, `invalid digest %q: use "sha256:" and 64 lower-case hexadecimal digits`, endpoint.Clip(req.Param("digest")))
+		return "", refusal.New(wire.CodeBadRequest, `invalid digest %q: use "sha256:" and 64 lower-case hexadecimal digits`, endpoint.Clip(req.Param("digest")))
 	}
 	return digest, nil
 }
@@ -38,7 +39,7 @@ func (h *Handlers) putBlob(req *endpoint.Request) error {
 	}
 	got, size, err := h.backend.Put(req.Context, in, digest)
 	if errors.Is(err, endpoint.ErrDigest) {
-		return submit.Refuse(wire.CodeDigestMismatch, "digest mismatch: the body does not match %s", digest)
+		return refusal.New(wire.CodeDigestMismatch, "digest mismatch: the body does not match %s", digest)
 	}
 	if err != nil {
 		return err
@@ -61,7 +62,7 @@ func (h *Handlers) getBlob(req *endpoint.Request) error {
 }
 
 func noBlob(digest string) error {
-	return submit.Refuse(wire.CodeNotFound, "no blob %s in this namespace: it was never uploaded, or was deleted because nothing references it", digest)
+	return refusal.New(wire.CodeNotFound, "no blob %s in this namespace: it was never uploaded, or was deleted because nothing references it", digest)
 }
 
 // sendBlob sends a blob, followed by its parts.

@@ -14,7 +14,7 @@ import (
 type Backend interface {
 	// Accept reads a module, validates and compiles it, and stores its bytes as a blob. The
 	// returned module has no name, version and time. For an invalid module it returns an
-	// *submit.Error with CodeInvalidModule or CodeMissingParts. An error of body passes unchanged.
+	// *refusal.Error with CodeInvalidModule or CodeMissingParts. An error of body passes unchanged.
 	// A script module gets the stored SDK with the digest sdk, or the current one if that is empty.
 	Accept(ctx context.Context, namespace, name, mediaType, sdk string, body io.Reader, owner Owner) (wire.Module, error)
 	ModuleStopped(namespace, module string) bool

@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -27,7 +28,7 @@ func commitOf(req *endpoint.Request) (*wire.Commit, error) {
 		return nil, err
 	}
 	if !commitID.MatchString(id) {
-		return nil, submit.Refuse(wire.CodeBadRequest, "invalid commit %q: use 7 to 64 hexadecimal digits in lower case", endpoint.Clip(id))
+		return nil, refusal.New(wire.CodeBadRequest, "invalid commit %q: use 7 to 64 hexadecimal digits in lower case", endpoint.Clip(id))
 	}
 	text := func(name string) string {
 		s := req.Query(name)

@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -84,7 +85,7 @@ func (h *Handlers) store(req *endpoint.Request, m *wire.Module, dry bool) error 
 		}
 		return req.Send(http.StatusOK, &out)
 	}
-	return submit.Refuse(wire.CodeConflict, "module %q, or a schedule of it, changes faster than it can be uploaded: try again", m.Name)
+	return refusal.New(wire.CodeConflict, "module %q, or a schedule of it, changes faster than it can be uploaded: try again", m.Name)
 }
 
 // setArgv parses ?argv=, the default arguments of a command module.
@@ -113,11 +114,11 @@ func setArgv(req *endpoint.Request, m *wire.Module) error {
 // moduleTooLarge adds advice for the module's author to the error for a body
 // that is too large.
 func (h *Handlers) moduleTooLarge(err error) error {
-	var e *submit.Error
+	var e *refusal.Error
 	if !errors.As(err, &e) || e.Code != wire.CodeTooLarge {
 		return err
 	}
-	return submit.Refuse(wire.CodeTooLarge, "the module is larger than %d MiB. Strip its debug information (Go: -ldflags='-s -w'; C: -s; Rust: strip = true; "+
+	return refusal.New(wire.CodeTooLarge, "the module is larger than %d MiB. Strip its debug information (Go: -ldflags='-s -w'; C: -s; Rust: strip = true; "+
 		"any: wasm-strip), pass embedded data as input, or start windrowd with a larger --max-module", h.maxModule>>20)
 }
 
@@ -227,7 +228,7 @@ func checkVersionDeletion(versions []command.Document, version uint32) error {
 			return err
 		}
 		if len(m.Workflows)+len(m.Schedules) > 0 {
-			return submit.Refuse(wire.CodeConflict, "version %d is current, and deleting it would not restore the earlier workflows and schedules: "+
+			return refusal.New(wire.CodeConflict, "version %d is current, and deleting it would not restore the earlier workflows and schedules: "+
 				"use `windrow rollback %s` first", version, d.Name)
 		}
 	}
@@ -261,7 +262,7 @@ func deleteDeclared(req *endpoint.Request, d *command.Document) error {
 // deleteIfThere deletes a document that somebody else may have deleted before.
 func deleteIfThere(req *endpoint.Request, kind, name string) error {
 	_, _, err := req.Propose(&command.DeleteDocument{Kind: kind, Namespace: req.Namespace, Name: name})
-	if e, ok := errors.AsType[*submit.Error](err); ok && e.Code == wire.CodeNotFound {
+	if e, ok := errors.AsType[*refusal.Error](err); ok && e.Code == wire.CodeNotFound {
 		return nil
 	}
 	return err

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -85,7 +85,7 @@ func (h *Handlers) removeNode(req *endpoint.Request) error {
 
 func noNode(err error, id string) error {
 	if errors.Is(err, endpoint.ErrNotFound) {
-		return submit.Refuse(wire.CodeNotFound, "no node %q in the cluster: GET /v1/cluster lists all nodes", endpoint.Clip(id))
+		return refusal.New(wire.CodeNotFound, "no node %q in the cluster: GET /v1/cluster lists all nodes", endpoint.Clip(id))
 	}
 	return err
 }

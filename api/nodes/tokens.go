@@ -17,6 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -114,7 +115,7 @@ func (h *Handlers) createToken(req *endpoint.Request) error {
 		if k := &known[i]; k.access.ID == t.access.ID && k.access.Name == t.access.Name { // a repeated request
 			return req.Send(http.StatusCreated, new(k.shown()))
 		} else if k.access.Name == t.access.Name {
-			return submit.Refuse(wire.CodeConflict, "there is already a token with the name %q: choose another name, or revoke that token first", t.access.Name)
+			return refusal.New(wire.CodeConflict, "there is already a token with the name %q: choose another name, or revoke that token first", t.access.Name)
 		}
 	}
 	if err := putToken(req, t, token); err != nil {
@@ -127,7 +128,7 @@ func (h *Handlers) createToken(req *endpoint.Request) error {
 // it, but not with the sign-in of a person.
 func (t *storedToken) setCreator(by *auth.Access) error {
 	if !by.Covers(t.access) {
-		return submit.Refuse(wire.CodeForbidden,
+		return refusal.New(wire.CodeForbidden,
 			"a token cannot create one that allows more than itself: choose a lower role, or namespaces that your token gives access to")
 	}
 	r := t.record
@@ -140,7 +141,7 @@ func (t *storedToken) setCreator(by *auth.Access) error {
 	case r.ExpiresAt.IsZero():
 		r.ExpiresAt = by.ExpiresAt
 	case r.ExpiresAt.After(by.ExpiresAt):
-		return submit.Refuse(wire.CodeForbidden, "a token cannot create one that expires later than itself: set expires to %s or earlier, or leave it out",
+		return refusal.New(wire.CodeForbidden, "a token cannot create one that expires later than itself: set expires to %s or earlier, or leave it out",
 			by.ExpiresAt.Format(time.RFC3339))
 	}
 	return nil
@@ -230,7 +231,7 @@ func requestedNamespaces(names []string, role auth.Role) ([]string, error) {
 // applied that.
 func (h *Handlers) revokeToken(req *endpoint.Request) error {
 	id := req.Param("id")
-	unknown := submit.Refuse(wire.CodeNotFound, "no token with the id %q: GET /v1/tokens lists all tokens", endpoint.Clip(id))
+	unknown := refusal.New(wire.CodeNotFound, "no token with the id %q: GET /v1/tokens lists all tokens", endpoint.Clip(id))
 	d, ok := h.backend.Document(command.KindToken, queue.DefaultNamespace, id, 0)
 	if !ok {
 		return unknown
@@ -244,7 +245,7 @@ func (h *Handlers) revokeToken(req *endpoint.Request) error {
 	}
 	req.AuditDetail = "token " + access.Name
 	if id == auth.AdminID {
-		return submit.Refuse(wire.CodeConflict, "the administrator's token cannot be revoked, only replaced: POST /v1/tokens/admin/rotate")
+		return refusal.New(wire.CodeConflict, "the administrator's token cannot be revoked, only replaced: POST /v1/tokens/admin/rotate")
 	}
 	if _, _, err := req.Propose(&command.RevokeToken{ID: id}); err != nil {
 		return err

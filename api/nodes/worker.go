@@ -11,7 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -93,7 +93,7 @@ func (h *Handlers) findWorker(req *endpoint.Request) (queue.WorkerView, error) {
 			return v, nil
 		}
 	}
-	return queue.WorkerView{}, submit.Refuse(wire.CodeNotFound, "no worker %q is connected: GET /v1/workers lists all workers", endpoint.Clip(id))
+	return queue.WorkerView{}, refusal.New(wire.CodeNotFound, "no worker %q is connected: GET /v1/workers lists all workers", endpoint.Clip(id))
 }
 
 // getWorker returns one worker.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue/history"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -49,13 +50,13 @@ func statsQuery(req *endpoint.Request, now time.Time) (q history.Query, err erro
 	var ok bool
 	q.By, ok = groupings[req.Query("by")]
 	if !ok {
-		return q, submit.Refuse(wire.CodeBadRequest, "invalid by %q: use task or queue", endpoint.Clip(req.Query("by")))
+		return q, refusal.New(wire.CodeBadRequest, "invalid by %q: use task or queue", endpoint.Clip(req.Query("by")))
 	}
 	if q.Task != "" && !submit.IsTaskName(q.Task) {
-		return q, submit.Refuse(wire.CodeBadRequest, "invalid task %q: use its name, or that of a module", endpoint.Clip(q.Task))
+		return q, refusal.New(wire.CodeBadRequest, "invalid task %q: use its name, or that of a module", endpoint.Clip(q.Task))
 	}
 	if q.Queue != "" && !submit.IsName(q.Queue) {
-		return q, submit.Refuse(wire.CodeBadRequest, "invalid queue name %q: %s", endpoint.Clip(q.Queue), submit.NameRules["queue"])
+		return q, refusal.New(wire.CodeBadRequest, "invalid queue name %q: %s", endpoint.Clip(q.Queue), submit.NameRules["queue"])
 	}
 	q.Since, q.Until, err = rangeOf(req, now, time.Hour)
 	if err != nil {
@@ -78,7 +79,7 @@ func rangeOf(req *endpoint.Request, now time.Time, usual time.Duration) (since, 
 	}
 	since = cmp.Or(since, until-int64(usual))
 	if since >= until {
-		return 0, 0, submit.Refuse(wire.CodeBadRequest, "since must be before until")
+		return 0, 0, refusal.New(wire.CodeBadRequest, "since must be before until")
 	}
 	return since, until, nil
 }
@@ -96,7 +97,7 @@ func stepOf(req *endpoint.Request, length time.Duration) (int64, error) {
 	}
 	d, err := wire.ParseDuration(text)
 	if err != nil || !slices.Contains(steps, d.Std()) {
-		return 0, submit.Refuse(wire.CodeBadRequest, "invalid step %q: use %s", endpoint.Clip(text), strings.Join(Steps(), ", "))
+		return 0, refusal.New(wire.CodeBadRequest, "invalid step %q: use %s", endpoint.Clip(text), strings.Join(Steps(), ", "))
 	}
 	return int64(d), nil
 }

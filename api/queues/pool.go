@@ -5,7 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -31,7 +31,7 @@ func (h *Handlers) sendPool(req *endpoint.Request, status int, namespace, name s
 	if set != nil {
 		v.Name, v.Slots = name, set.Attributes.PoolSlots
 	} else if !ok {
-		return submit.Refuse(wire.CodePoolNotFound, "no pool %q in namespace %q: create it with PUT /v1/pools/%s", name, namespace, name)
+		return refusal.New(wire.CodePoolNotFound, "no pool %q in namespace %q: create it with PUT /v1/pools/%s", name, namespace, name)
 	}
 	p := poolOf(&v)
 	return req.Send(status, &p)

@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -46,7 +47,7 @@ func (h *Handlers) sendQueue(req *endpoint.Request, namespace, name string, set 
 		a := &set.Attributes
 		v.Paused, v.Rate, v.DeadTTL = a.Paused, queue.Rate{N: a.RateN, Per: a.RatePer}, a.DeadTTL
 	} else if !ok && name != queue.DefaultQueue {
-		return submit.Refuse(wire.CodeNotFound, "no queue %q in namespace %q: a queue is created by its first task, or with PUT /v1/queues/%s", name, namespace, name)
+		return refusal.New(wire.CodeNotFound, "no queue %q in namespace %q: a queue is created by its first task, or with PUT /v1/queues/%s", name, namespace, name)
 	}
 	v.Name = name
 	q := h.queueOf(&v, time.Now())

@@ -11,7 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -96,18 +96,18 @@ func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 	}
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(a.Result, &fields) != nil {
-		return submit.Refuse(wire.CodeBadRequest, "with ?approved, the answer must be an object with the other fields of the form, or empty")
+		return refusal.New(wire.CodeBadRequest, "with ?approved, the answer must be an object with the other fields of the form, or empty")
 	}
 	if fields == nil {
 		fields = map[string]json.RawMessage{}
 	}
 	if given, ok := fields["approved"]; ok && string(given) != strconv.FormatBool(approved) {
-		return submit.Refuse(wire.CodeBadRequest, `the field "approved" contradicts your decision: remove the field, and either approve or reject`)
+		return refusal.New(wire.CodeBadRequest, `the field "approved" contradicts your decision: remove the field, and either approve or reject`)
 	}
 	fields["approved"] = strconv.AppendBool(nil, approved)
 	a.Result, err = json.Marshal(fields)
 	if len(a.Result) > queue.MaxInline {
-		return submit.Refuse(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
+		return refusal.New(wire.CodeTooLarge, "the answer is larger than 64 KiB: pass a reference to large data, such as a URL")
 	}
 	return err
 }
@@ -115,7 +115,7 @@ func (q *approvalRequest) decide(a *command.Answer, approved bool) (err error) {
 // checkAssignee checks that a user may answer.
 func (q *approvalRequest) checkAssignee(user string) error {
 	if len(q.Assignees) > 0 && !slices.Contains(q.Assignees, user) {
-		return submit.Refuse(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. "+
+		return refusal.New(wire.CodeNotAssigned, "only an assignee can answer this: sign in as one, or use a token that is on the list as token:NAME. "+
 			"With the administrator's token or none, set the header %s", wire.HeaderUser)
 	}
 	return nil
@@ -147,7 +147,7 @@ func signalsOf(steps []workflow.NodeStatus) []string {
 func (h *Handlers) signalRun(req *endpoint.Request) error {
 	name := req.Param("name")
 	if !definition.IsSignal(name) {
-		return submit.Refuse(wire.CodeBadRequest, "invalid signal name %q: use up to 128 of A-Z, a-z, 0-9, _, ., : and -", endpoint.Clip(name))
+		return refusal.New(wire.CodeBadRequest, "invalid signal name %q: use up to 128 of A-Z, a-z, 0-9, _, ., : and -", endpoint.Clip(name))
 	}
 	body, err := req.Value()
 	if err != nil {
@@ -163,7 +163,7 @@ func (h *Handlers) signalRun(req *endpoint.Request) error {
 			advice = "use one of " + queue.Clip(strings.Join(known, ", "), 500)
 		}
 		_, err := h.Find(req.Namespace, req.ID)
-		return cmp.Or[error](err, submit.Refuse(wire.CodeConflict, "run %s has no step for the signal %q: %s. "+
+		return cmp.Or[error](err, refusal.New(wire.CodeConflict, "run %s has no step for the signal %q: %s. "+
 			"If a task calls wait_for, send it to the id of that task: windrow signal ID %[2]s", req.ID, name, advice))
 	}
 	return h.giveAnswer(req, &command.Answer{Namespace: req.Namespace, Run: req.ID, Signal: name, Result: body, Idem: req.Idempotency})
@@ -186,7 +186,7 @@ func (h *Handlers) giveAnswer(req *endpoint.Request, a *command.Answer) error {
 // explainAnswer finds out whether a run has ended or never existed.
 func (h *Handlers) explainAnswer(a *command.Answer, err error) error {
 	if v, ok, readErr := h.backend.Run(a.Namespace, a.Run); readErr == nil && ok && v.State.Final() {
-		return submit.Refuse(wire.CodeAlreadyEnded, "run %s has already finished: %s", a.Run, v.State)
+		return refusal.New(wire.CodeAlreadyEnded, "run %s has already finished: %s", a.Run, v.State)
 	}
 	return err
 }

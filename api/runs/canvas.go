@@ -5,7 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -18,7 +18,7 @@ func (h *Handlers) postCanvas(req *endpoint.Request) error {
 	}
 	defer body.Free()
 	if len(body.Bytes) == 0 {
-		return submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a canvas such as {"chain": [{"task": "MODULE.TASK"}]}`)
+		return refusal.New(wire.CodeInvalidJSON, `the body is empty: send a canvas such as {"chain": [{"task": "MODULE.TASK"}]}`)
 	}
 	if err := tasks.ReserveSignatures(&body); err != nil {
 		return err

@@ -5,7 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -49,5 +49,5 @@ func (h *Handlers) explainControlError(req *endpoint.Request, do command.RunActi
 		started := StartedOf(&v)
 		return req.Send(http.StatusOK, &started)
 	}
-	return submit.Refuse(wire.CodeAlreadyEnded, "run %s has already finished: %s", req.ID, v.State)
+	return refusal.New(wire.CodeAlreadyEnded, "run %s has already finished: %s", req.ID, v.State)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -23,17 +24,17 @@ func (h *Handlers) deleteRun(req *endpoint.Request) error {
 		return err
 	}
 	if !ok {
-		return submit.Refuse(wire.CodeNotFound, "no run %s in namespace %q", req.ID, req.Namespace)
+		return refusal.New(wire.CodeNotFound, "no run %s in namespace %q", req.ID, req.Namespace)
 	}
 	needed, err := h.needed(req.Namespace, v.Parent)
 	if err != nil {
 		return err
 	}
 	if needed {
-		return submit.Refuse(wire.CodeRunning, "task %s has started run %s and needs its results: wait until it has finished", v.Parent, req.ID)
+		return refusal.New(wire.CodeRunning, "task %s has started run %s and needs its results: wait until it has finished", v.Parent, req.ID)
 	}
 	if !v.State.Final() {
-		return submit.Refuse(wire.CodeRunning, "run %s has not finished: cancel it first", req.ID)
+		return refusal.New(wire.CodeRunning, "run %s has not finished: cancel it first", req.ID)
 	}
 	started, err := h.startedBy(req.Context, &v, time.Now().Add(tasks.DeleteWithin))
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/internal/sharedfiles"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -38,7 +38,7 @@ func (h *Handlers) files(req *endpoint.Request) ([]sharedfiles.File, error) {
 		}
 		err = errors.Join(list.Add(digest, layer), layer.Close(), req.Context.Err())
 		if errors.Is(err, sharedfiles.ErrTooMany) {
-			return nil, submit.Refuse(wire.CodeTooLarge, "%v: let a step pack them into one", err)
+			return nil, refusal.New(wire.CodeTooLarge, "%v: let a step pack them into one", err)
 		}
 		if err != nil {
 			return nil, err
@@ -67,7 +67,7 @@ func (h *Handlers) getFile(req *endpoint.Request) error {
 	name := req.Query("path")
 	i := slices.IndexFunc(files, func(f sharedfiles.File) bool { return f.Path == name })
 	if i < 0 {
-		return submit.Refuse(wire.CodeNotFound, "run %s has no file %q: use a path from the list of its files", req.ID, endpoint.Clip(name))
+		return refusal.New(wire.CodeNotFound, "run %s has no file %q: use a path from the list of its files", req.ID, endpoint.Clip(name))
 	}
 	layer, _, err := h.backend.Open(req.Context, files[i].Layer)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/canvas"
@@ -62,18 +63,18 @@ func runFilterOf(req *endpoint.Request) (workflow.Filter, error) {
 			}
 			st, ok := workflow.ParseRunState(name)
 			if !ok {
-				return f, submit.Refuse(wire.CodeBadRequest, "invalid state %q: use queued, running, success, failed or cancelled", endpoint.Clip(name))
+				return f, refusal.New(wire.CodeBadRequest, "invalid state %q: use queued, running, success, failed or cancelled", endpoint.Clip(name))
 			}
 			f.States = append(f.States, st)
 		}
 	}
 	f.Kind = req.Query("kind")
 	if f.Kind != "" && !slices.Contains(Kinds(), f.Kind) {
-		return f, submit.Refuse(wire.CodeBadRequest, "invalid kind %q: use %s", endpoint.Clip(f.Kind), strings.Join(Kinds(), ", "))
+		return f, refusal.New(wire.CodeBadRequest, "invalid kind %q: use %s", endpoint.Clip(f.Kind), strings.Join(Kinds(), ", "))
 	}
 	f.Workflow = req.Query("workflow")
 	if f.Workflow != "" && !submit.IsName(f.Workflow) {
-		return f, submit.Refuse(wire.CodeBadRequest, "invalid workflow name %q: %s", endpoint.Clip(f.Workflow), submit.NameRules["workflow"])
+		return f, refusal.New(wire.CodeBadRequest, "invalid workflow name %q: %s", endpoint.Clip(f.Workflow), submit.NameRules["workflow"])
 	}
 	f.NoItems = f.Kind == ""
 	var err error

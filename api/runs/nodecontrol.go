@@ -6,7 +6,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/tasks"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -20,7 +20,7 @@ func (h *Handlers) localProgress(namespace string, id queue.ID) (workflow.RunPro
 	if _, err := h.Find(namespace, id); err != nil {
 		return v, err
 	}
-	return v, submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only the steps of workflow runs can be controlled", id)
+	return v, refusal.New(wire.CodeConflict, "run %s is a canvas run: only the steps of workflow runs can be controlled", id)
 }
 
 // requestedNode returns the node in the path.
@@ -33,7 +33,7 @@ func requestedNode(req *endpoint.Request, v *workflow.RunProgress) (uint32, erro
 	for i := range v.Nodes {
 		names[i] = v.Nodes[i].Name
 	}
-	e := submit.Refuse(wire.CodeNotFound, "run %s has no step %q", v.ID, endpoint.Clip(name))
+	e := refusal.New(wire.CodeNotFound, "run %s has no step %q", v.ID, endpoint.Clip(name))
 	if near := wire.Nearest(name, names); near != "" {
 		e.Detail += "; did you mean " + near + "?"
 	}

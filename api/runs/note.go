@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -57,7 +58,7 @@ func (h *Handlers) putNote(req *endpoint.Request) error {
 		}
 		return req.SendNothing()
 	}
-	return submit.Refuse(wire.CodeConflict, "the note of run %s is being changed by others: try again", req.ID)
+	return refusal.New(wire.CodeConflict, "the note of run %s is being changed by others: try again", req.ID)
 }
 
 // nextNote returns the command that writes the next version of a run's note.
@@ -70,11 +71,11 @@ func (h *Handlers) nextNote(req *endpoint.Request, text string) (*command.NoteRu
 		return nil, err
 	}
 	if v.Workflow == "" {
-		return nil, submit.Refuse(wire.CodeConflict, "run %s is a canvas run: only workflow runs can have notes", req.ID)
+		return nil, refusal.New(wire.CodeConflict, "run %s is a canvas run: only workflow runs can have notes", req.ID)
 	}
 	current := readNote(v.Note).Version
 	if err := req.CheckVersion("note", cmp.Or(current, command.NoVersion)); err != nil {
-		return nil, submit.Refuse(wire.CodeConflict, "somebody else has changed the note of run %s: read it again", req.ID)
+		return nil, refusal.New(wire.CodeConflict, "somebody else has changed the note of run %s: read it again", req.ID)
 	}
 	note := storedNote{Text: text, Version: current + 1}
 	if text != "" {

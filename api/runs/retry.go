@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -83,7 +84,7 @@ func namedFailures(reader TaskReader, req *endpoint.Request, names []string) (id
 			return nil, err
 		}
 		if !ok || v.State != queue.Failure {
-			return nil, submit.Refuse(wire.CodeConflict, "task %s has not failed: leave it out", id)
+			return nil, refusal.New(wire.CodeConflict, "task %s has not failed: leave it out", id)
 		}
 		if v.RetriedAs.IsZero() && !slices.Contains(ids, id) {
 			ids = append(ids, id)

@@ -13,6 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -144,7 +145,7 @@ func (h *Handlers) Find(namespace string, id queue.ID) (workflow.View, error) {
 }
 
 func noRun(namespace string, id queue.ID) error {
-	return submit.Refuse(wire.CodeNotFound, "no run %s in namespace %q: it never existed, or has expired", id, namespace)
+	return refusal.New(wire.CodeNotFound, "no run %s in namespace %q: it never existed, or has expired", id, namespace)
 }
 
 // awaitRun waits until a run has ended or the time is over.

@@ -6,6 +6,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -23,7 +24,7 @@ func (h *Handlers) putSchedule(req *endpoint.Request) error {
 	}
 	defer body.Free()
 	if len(body.Bytes) == 0 {
-		return submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a schedule such as {"every": "15m", "task": "MODULE.TASK"}`)
+		return refusal.New(wire.CodeInvalidJSON, `the body is empty: send a schedule such as {"every": "15m", "task": "MODULE.TASK"}`)
 	}
 	if err := body.Reserve(submit.DefinitionSize * int64(len(body.Bytes))); err != nil {
 		return err
@@ -55,7 +56,7 @@ func (h *Handlers) replaced(req *endpoint.Request, d *wire.ScheduleDefinition) (
 	if !exists {
 		old.Version = command.NoVersion
 	} else if submit.BelongsToWorkflow(&old) && d.Workflow != req.Name {
-		return old, submit.Refuse(wire.CodeConflict, "schedule %q starts the workflow with that name: change it in the workflow, or choose another name", req.Name)
+		return old, refusal.New(wire.CodeConflict, "schedule %q starts the workflow with that name: change it in the workflow, or choose another name", req.Name)
 	}
 	return old, req.CheckVersion(req.Name, old.Version)
 }
@@ -86,7 +87,7 @@ func (h *Handlers) save(req *endpoint.Request, d *wire.ScheduleDefinition, p *su
 		}
 		return h.sendSchedule(req, status, req.Namespace, req.Name)
 	}
-	return submit.Refuse(wire.CodeConflict, "schedule %q changes too often because of its frequent ticks: pause it first", req.Name)
+	return refusal.New(wire.CodeConflict, "schedule %q changes too often because of its frequent ticks: pause it first", req.Name)
 }
 
 // sendDry returns the schedule that a definition would create, without storing

@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -56,7 +57,7 @@ func (h *Handlers) sendSchedule(req *endpoint.Request, status int, namespace, na
 func (h *Handlers) localSchedule(namespace, name string) (workflow.ScheduleView, error) {
 	v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
 	if !ok {
-		return v, submit.Refuse(wire.CodeNotFound, "no schedule %q in namespace %q: create it with PUT /v1/schedules/%s", name, namespace, name)
+		return v, refusal.New(wire.CodeNotFound, "no schedule %q in namespace %q: create it with PUT /v1/schedules/%s", name, namespace, name)
 	}
 	return v, nil
 }
@@ -117,7 +118,7 @@ func (h *Handlers) Control(req *endpoint.Request, cmd *command.ControlSchedule) 
 		req.MarkReplayed(r.Replayed)
 		return nil
 	}
-	return submit.Refuse(wire.CodeConflict, "schedule %q was changed by other requests at the same time: try again", cmd.Name)
+	return refusal.New(wire.CodeConflict, "schedule %q was changed by other requests at the same time: try again", cmd.Name)
 }
 
 // triggerSchedule starts a run immediately.

@@ -23,7 +23,7 @@ type Backend interface {
 // Sealer encrypts secrets, because every server stores the log.
 type Sealer interface {
 	// Seal encrypts a secret that belongs to the object with these names, and Unseal
-	// decrypts it. Without a key they return a *submit.Error.
+	// decrypts it. Without a key they return a *refusal.Error.
 	Seal(secret []byte, to ...string) (string, error)
 	Unseal(sealed string, to ...string) ([]byte, error)
 }

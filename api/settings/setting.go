@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -60,7 +61,7 @@ func (k settingKind[W]) send(req *endpoint.Request, status int) error {
 
 // missing returns the error for a setting that does not exist.
 func (k settingKind[W]) missing(req *endpoint.Request) error {
-	return submit.Refuse(wire.CodeNotFound, "no %s %q in namespace %q: create it with PUT /v1/%ss/%s", k.kind, req.Name, req.Namespace, k.kind, req.Name)
+	return refusal.New(wire.CodeNotFound, "no %s %q in namespace %q: create it with PUT /v1/%ss/%s", k.kind, req.Name, req.Namespace, k.kind, req.Name)
 }
 
 // remove deletes a document.

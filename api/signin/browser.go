@@ -11,7 +11,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -114,5 +114,5 @@ func (h *Handlers) lead(req *endpoint.Request, next func() (string, error)) erro
 }
 
 func noProvider() error {
-	return submit.Refuse(wire.CodeNotFound, "nobody can sign in at this node: start windrowd with --oidc-issuer, or use a token")
+	return refusal.New(wire.CodeNotFound, "nobody can sign in at this node: start windrowd with --oidc-issuer, or use a token")
 }

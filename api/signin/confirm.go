@@ -12,7 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -86,7 +86,7 @@ func (h *Handlers) confirm(req *endpoint.Request) error {
 // it, and this function refuses them.
 func readForm(req *endpoint.Request) (url.Values, error) {
 	if !req.FromOwnPage() {
-		return nil, submit.Refuse(wire.CodeForbiddenOrigin,
+		return nil, refusal.New(wire.CodeForbiddenOrigin,
 			"pages of other sites cannot sign you in. If this is a page of Windrow behind a proxy, let the proxy pass on the Host header")
 	}
 	body, err := req.Body(endpoint.SmallLimit, fiber.MIMEApplicationForm)
@@ -96,7 +96,7 @@ func readForm(req *endpoint.Request) (url.Values, error) {
 	defer body.Free()
 	form, err := url.ParseQuery(string(body.Bytes))
 	if err != nil {
-		return nil, submit.Refuse(wire.CodeBadRequest, "the body is not a valid form: %v", err)
+		return nil, refusal.New(wire.CodeBadRequest, "the body is not a valid form: %v", err)
 	}
 	return form, req.Start("")
 }

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -60,15 +60,15 @@ func requestedProgram(req *endpoint.Request) (*program, error) {
 func readProgram(value func(name string) string) (*program, error) {
 	port, err := strconv.Atoi(value("port"))
 	if err != nil || port < leastPort || port > 1<<16-1 {
-		return nil, submit.Refuse(wire.CodeBadRequest, "port must be a port from %d to 65535", leastPort)
+		return nil, refusal.New(wire.CodeBadRequest, "port must be a port from %d to 65535", leastPort)
 	}
 	sum, err := hex.DecodeString(value("token_sha256"))
 	if err != nil || len(sum) != 32 {
-		return nil, submit.Refuse(wire.CodeBadRequest, "token_sha256 must be the SHA-256 of the new token, in hexadecimal digits")
+		return nil, refusal.New(wire.CodeBadRequest, "token_sha256 must be the SHA-256 of the new token, in hexadecimal digits")
 	}
 	state := value("state")
 	if state == "" || len(state) > maxState {
-		return nil, submit.Refuse(wire.CodeBadRequest, "state must have 1 to %d characters", maxState)
+		return nil, refusal.New(wire.CodeBadRequest, "state must have 1 to %d characters", maxState)
 	}
 	return &program{Port: port, Token: hex.EncodeToString(sum), State: state}, nil
 }

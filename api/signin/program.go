@@ -12,7 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -62,7 +62,7 @@ func (h *Handlers) startDevice(req *endpoint.Request) error {
 	var reply *wire.DeviceSignIn
 	err := h.provider.use(req.Context, func(ctx context.Context, found *oidc.Provider) error {
 		if found.Endpoint().DeviceAuthURL == "" {
-			return submit.Refuse(wire.CodeUnsupported,
+			return refusal.New(wire.CodeUnsupported,
 				"the provider %s does not support the sign-in with a code on another device: run windrow auth login without --device",
 				h.provider.cfg.Issuer)
 		}

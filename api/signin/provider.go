@@ -14,7 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -95,7 +95,7 @@ func (p *Provider) broken(err error) error {
 	if last := p.logged.Load(); now-last >= logEvery && p.logged.CompareAndSwap(last, now) {
 		p.log.Error("the provider of the sign-in cannot be used; tokens work as usual", "issuer", p.cfg.Issuer, "err", err)
 	}
-	return submit.Refuse(wire.CodeProviderFailed,
+	return refusal.New(wire.CodeProviderFailed,
 		"the provider %s does not work at the moment: try again later, or use a token. The log of the node has the reason", p.cfg.Issuer)
 }
 
@@ -198,5 +198,5 @@ func (p *Provider) addUserInfo(ctx context.Context, found *oidc.Provider, token 
 
 // failed refuses a sign-in for a reason that the person can read.
 func failed(format string, args ...any) error {
-	return submit.Refuse(wire.CodeSignInFailed, format, args...)
+	return refusal.New(wire.CodeSignInFailed, format, args...)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -38,7 +38,7 @@ func (h *Handlers) create(req *endpoint.Request, token *auth.Token, p *person, c
 	req.Access = &auth.Access{ID: token.ID(), Name: p.name, Person: true} // for the audit log, also if this fails
 	roles := rolesOf(h.provider.cfg.Rules, p)
 	if len(roles) == 0 {
-		return nil, submit.Refuse(wire.CodeNoRole,
+		return nil, refusal.New(wire.CodeNoRole,
 			"%s has no role in this cluster: ask an administrator to add you to a group that has one, or to add a rule to --oidc-roles", p.name)
 	}
 	if err := h.removeOld(req, p.name); err != nil {
@@ -150,7 +150,7 @@ func (h *Handlers) removeOld(req *endpoint.Request, name string) error {
 // remove deletes a token. Another request may have deleted it already.
 func (h *Handlers) remove(req *endpoint.Request, id string) error {
 	_, _, err := req.Propose(&command.DeleteDocument{Kind: command.KindToken, Namespace: queue.DefaultNamespace, Name: id})
-	if e := submit.ErrorOf(err); e != nil && e.Code == wire.CodeNotFound {
+	if e := refusal.Of(err); e != nil && e.Code == wire.CodeNotFound {
 		return nil
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -83,7 +83,7 @@ func eventsOf(req *endpoint.Request) (f eventFilter, err error) {
 	if text := req.Query("run"); text != "" {
 		f.run, err = queue.ParseID(text)
 		if err != nil {
-			return f, submit.Refuse(wire.CodeBadRequest, "?run=%s: %v", endpoint.Clip(text), err)
+			return f, refusal.New(wire.CodeBadRequest, "?run=%s: %v", endpoint.Clip(text), err)
 		}
 	}
 	return f, nil
@@ -139,7 +139,7 @@ func (h *Handlers) streamEvents(ctx context.Context, after string, out *eventStr
 	out.again = func() { beat.Reset(heartbeat) }
 	for {
 		err := h.backend.FollowEvents(ctx, after, out.send, out.idle)
-		var bad *submit.Error
+		var bad *refusal.Error
 		switch {
 		case errors.Is(err, ErrEventsGone):
 			newest := h.backend.NewestEvent()

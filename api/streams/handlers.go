@@ -11,7 +11,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -22,7 +22,7 @@ type Backend interface {
 	NewestEvent() string
 	// FollowEvents calls fn for every event after an id, in order, until ctx is done or
 	// fn fails. When there are no more events for now, it calls idle. It returns
-	// ErrEventsGone if events after the id are no longer kept, and a *submit.Error for
+	// ErrEventsGone if events after the id are no longer kept, and a *refusal.Error for
 	// an invalid id.
 	FollowEvents(ctx context.Context, after string, fn func(*Event) error, idle func() error) error
 	// TaskLog passes on the stored log of a task, and with Follow what is added until
@@ -57,7 +57,7 @@ func New(backend Backend, tasks Tasks, service *endpoint.Service, limit int) *Ha
 func (h *Handlers) open(req *endpoint.Request, contentType string, write func(context.Context, *flushed) error) error {
 	release, ok := h.slots.take(endpoint.Tenant(req))
 	if !ok {
-		return submit.Refuse(wire.CodeBusy, "too many open streams on this node (limit %d, of which one namespace can have three quarters): try again later",
+		return refusal.New(wire.CodeBusy, "too many open streams on this node (limit %d, of which one namespace can have three quarters): try again later",
 			h.slots.limit)
 	}
 	head := &req.HTTP.Response().Header

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gofiber/fiber/v2"
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -64,7 +64,7 @@ func parsePlace(text string) (p queue.LogPosition, err error) {
 		p.Offset, err = strconv.ParseInt(offset, 10, 64)
 	}
 	if err != nil || !ok || n == 0 || p.Offset < 0 {
-		return queue.LogPosition{}, submit.Refuse(wire.CodeBadRequest, "invalid log position %q: pass the id of an event unchanged", endpoint.Clip(text))
+		return queue.LogPosition{}, refusal.New(wire.CodeBadRequest, "invalid log position %q: pass the id of an event unchanged", endpoint.Clip(text))
 	}
 	p.Attempt, p.Worker = uint32(n), worker
 	return p, nil

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -30,7 +30,7 @@ func summaryOf(req *endpoint.Request) (time.Duration, error) {
 	}
 	d, err := wire.ParseDuration(text)
 	if err != nil || d.Std() < shortestSummary || d.Std() > longestSummary {
-		return 0, submit.Refuse(wire.CodeBadRequest, "invalid summary %q: use a duration from 100ms to 1m", endpoint.Clip(text))
+		return 0, refusal.New(wire.CodeBadRequest, "invalid summary %q: use a duration from 100ms to 1m", endpoint.Clip(text))
 	}
 	return d.Std(), nil
 }

@@ -9,9 +9,9 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/cluster/retry"
+	"github.com/windrow-dev/windrow/internal/refusal"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -58,7 +58,7 @@ func (h *Handlers) requestedDeadLetters(req *endpoint.Request, ask *wire.Replay)
 			return nil, false, err
 		}
 		if _, repeated := req.Earlier(); !repeated && (!ok || !v.Dead || v.Spec.Queue != name) {
-			return nil, false, submit.Refuse(wire.CodeNotFound, "task %s is not a dead letter of queue %q: GET /v1/queues/%s/dead lists them", id, name, name)
+			return nil, false, refusal.New(wire.CodeNotFound, "task %s is not a dead letter of queue %q: GET /v1/queues/%s/dead lists them", id, name, name)
 		}
 		ids = append(ids, id)
 	}
@@ -106,7 +106,7 @@ func (c storedCalls) Arguments(ctx context.Context, id queue.ID) (queue.Payload,
 		return p, err
 	}
 	c.log.Warn("failed to restore the arguments of a dead-lettered task", "task_id", id.String(), "err", err)
-	e := submit.Refuse(wire.CodeConflict, "cannot replay task %s: its arguments are no longer stored. Submit the task or its run again", id)
+	e := refusal.New(wire.CodeConflict, "cannot replay task %s: its arguments are no longer stored. Submit the task or its run again", id)
 	e.ID = id.String()
 	return p, e
 }

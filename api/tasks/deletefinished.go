@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -22,9 +23,9 @@ func (h *Handlers) deleteTask(req *endpoint.Request) error {
 	case err != nil:
 		return err
 	case !ok:
-		return submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q", req.ID, req.Namespace)
+		return refusal.New(wire.CodeNotFound, "no task %s in namespace %q", req.ID, req.Namespace)
 	case !v.Run.IsZero():
-		return submit.Refuse(wire.CodeConflict, "task %s belongs to run %s: delete the run", req.ID, v.Run)
+		return refusal.New(wire.CodeConflict, "task %s belongs to run %s: delete the run", req.ID, v.Run)
 	}
 	return DeleteOne(req, "task", req.ID, &command.DeleteFinished{Namespace: req.Namespace, Tasks: []command.FinishedTask{finishedTask(&v)}})
 }
@@ -41,7 +42,7 @@ func DeleteOne(req *endpoint.Request, what string, id queue.ID, cmds ...command.
 			return err
 		}
 		if len(r.Refused) > 0 {
-			return submit.Refuse(wire.CodeRunning, "%s %s has not finished: revoke or cancel it first", what, id)
+			return refusal.New(wire.CodeRunning, "%s %s has not finished: revoke or cancel it first", what, id)
 		}
 		req.CatchUp(index)
 	}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -19,7 +19,7 @@ func (h *Handlers) readForm(req *endpoint.Request, call *wire.Call) (body endpoi
 		return body, nil, err
 	}
 	if len(form.JSON.Bytes) == 0 {
-		return form.JSON, nil, submit.Refuse(wire.CodeBadRequest, `the form has no call: add the part call={"task": "MODULE.TASK"}`)
+		return form.JSON, nil, refusal.New(wire.CodeBadRequest, `the form has no call: add the part call={"task": "MODULE.TASK"}`)
 	}
 	err = decodeCall(&form.JSON, call)
 	if err == nil {
@@ -32,7 +32,7 @@ func (h *Handlers) readForm(req *endpoint.Request, call *wire.Call) (body endpoi
 func (h *Handlers) finished(req *endpoint.Request) (queue.Detail, error) {
 	d, err := h.Current(req)
 	if err == nil && !d.State.Final() {
-		err = submit.Refuse(wire.CodeRunning, "task %s has not finished: wait for it with GET /v1/tasks/%[1]s?wait=30s", req.ID)
+		err = refusal.New(wire.CodeRunning, "task %s has not finished: wait for it with GET /v1/tasks/%[1]s?wait=30s", req.ID)
 	}
 	return d, err
 }
@@ -46,11 +46,11 @@ func (h *Handlers) getFile(req *endpoint.Request) error {
 	name, _ := url.PathUnescape(req.Param("+")) // no file has the empty name
 	i := slices.IndexFunc(d.Artifacts.Files, func(f queue.File) bool { return f.Name == name })
 	if i < 0 && d.Spec.IsNode() && d.Spec.Task == "map" {
-		return submit.Refuse(wire.CodeNotFound, "task %s is a map, whose files belong to the tasks of its items: "+
+		return refusal.New(wire.CodeNotFound, "task %s is a map, whose files belong to the tasks of its items: "+
 			"find their ids with GET /v1/runs/%s/tasks/STEP", req.ID, d.Run)
 	}
 	if i < 0 {
-		return submit.Refuse(wire.CodeNotFound, "task %s has no file %q: a task keeps the files that its call lists in outputs, if it succeeds",
+		return refusal.New(wire.CodeNotFound, "task %s has no file %q: a task keeps the files that its call lists in outputs, if it succeeds",
 			req.ID, endpoint.Clip(name))
 	}
 	content, size, err := h.backend.Open(req.Context, d.Artifacts.Files[i].Digest)
@@ -67,7 +67,7 @@ func (h *Handlers) getStdout(req *endpoint.Request) error {
 		return err
 	}
 	if !d.Artifacts.Stdout.IsKept() {
-		return submit.Refuse(wire.CodeNotFound,
+		return refusal.New(wire.CodeNotFound,
 			"task %s has no stdout: only commands keep it, unless they have ignore_result, write too much or are killed. Read its log instead", req.ID)
 	}
 	stdout, err := d.Stdout(func(digest string) (io.ReadCloser, error) {

@@ -8,7 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -18,7 +18,7 @@ import (
 func (h *Handlers) signalTask(req *endpoint.Request) error {
 	name := req.Param("name")
 	if err := abi.CheckSignal(name); err != nil {
-		return submit.Refuse(wire.CodeBadRequest, "%v", err)
+		return refusal.New(wire.CodeBadRequest, "%v", err)
 	}
 	value, err := req.Value()
 	if err != nil {
@@ -36,9 +36,9 @@ func (h *Handlers) signalTask(req *endpoint.Request) error {
 	case err == nil:
 		return req.Send(http.StatusOK, &wire.Submitted{ID: req.ID.String(), State: queue.Pending.String()})
 	case !ok && req.ID == req.ID.Run():
-		return submit.Refuse(wire.CodeNotFound, "%s is the id of a run: use the id of one of its tasks", req.ID)
+		return refusal.New(wire.CodeNotFound, "%s is the id of a run: use the id of one of its tasks", req.ID)
 	case ok && v.State.Final():
-		return submit.Refuse(wire.CodeAlreadyEnded, "task %s has already finished: %s", req.ID, v.State)
+		return refusal.New(wire.CodeAlreadyEnded, "task %s has already finished: %s", req.ID, v.State)
 	}
 	return err
 }

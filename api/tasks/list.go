@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/calltext"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -78,24 +79,24 @@ func filterOf(req *endpoint.Request) (queue.Filter, error) {
 	}
 	f.Task, f.Queue, f.Worker = req.Query("task"), req.Query("queue"), req.Query("worker")
 	if f.Task != "" && !submit.IsTaskName(f.Task) {
-		return f, submit.Refuse(wire.CodeBadRequest, "invalid task %q: use its name, or that of a module", endpoint.Clip(f.Task))
+		return f, refusal.New(wire.CodeBadRequest, "invalid task %q: use its name, or that of a module", endpoint.Clip(f.Task))
 	}
 	if len(f.Worker) > maxWorker {
-		return f, submit.Refuse(wire.CodeBadRequest, "invalid worker %q: longer than 255 bytes", endpoint.Clip(f.Worker))
+		return f, refusal.New(wire.CodeBadRequest, "invalid worker %q: longer than 255 bytes", endpoint.Clip(f.Worker))
 	}
 	f.Labels, err = labelsOf(req)
 	if err != nil {
 		return f, err
 	}
 	if f.Queue != "" && !submit.IsName(f.Queue) {
-		return f, submit.Refuse(wire.CodeBadRequest, "invalid queue name %q: %s", endpoint.Clip(f.Queue), submit.NameRules["queue"])
+		return f, refusal.New(wire.CodeBadRequest, "invalid queue name %q: %s", endpoint.Clip(f.Queue), submit.NameRules["queue"])
 	}
 	f.Text, f.Error, f.Cause = req.Query("q"), req.Query("error"), req.Query("cause")
 	if len(f.Text) > maxText || len(f.Error) > maxText {
-		return f, submit.Refuse(wire.CodeBadRequest, "the text to search for has more than %d bytes", maxText)
+		return f, refusal.New(wire.CodeBadRequest, "the text to search for has more than %d bytes", maxText)
 	}
 	if f.Cause != "" && !queue.IsCause(f.Cause) {
-		return f, submit.Refuse(wire.CodeBadRequest, "invalid cause %q: use one from GET /v1/overview", endpoint.Clip(f.Cause))
+		return f, refusal.New(wire.CodeBadRequest, "invalid cause %q: use one from GET /v1/overview", endpoint.Clip(f.Cause))
 	}
 	f.Open, err = req.Flag("open")
 	if err != nil {
@@ -104,7 +105,7 @@ func filterOf(req *endpoint.Request) (queue.Filter, error) {
 	if text := req.Query("min_duration"); text != "" {
 		d, err := wire.ParseDuration(text)
 		if err != nil {
-			return f, submit.Refuse(wire.CodeBadRequest, "?min_duration: %v", err)
+			return f, refusal.New(wire.CodeBadRequest, "?min_duration: %v", err)
 		}
 		f.MinDuration = int64(d)
 	}
@@ -129,7 +130,7 @@ func labelsOf(req *endpoint.Request) (map[string]string, error) {
 	for _, raw := range req.QueryList("label") {
 		name, value, ok := strings.Cut(raw, "=")
 		if !ok || name == "" || len(raw) > 2*submit.MaxLabel+1 || len(labels) == submit.MaxLabels {
-			return nil, submit.Refuse(wire.CodeBadRequest, "invalid label %q: use NAME=VALUE, and repeat the parameter for more labels", endpoint.Clip(raw))
+			return nil, refusal.New(wire.CodeBadRequest, "invalid label %q: use NAME=VALUE, and repeat the parameter for more labels", endpoint.Clip(raw))
 		}
 		if labels == nil {
 			labels = map[string]string{}
@@ -147,7 +148,7 @@ func statesOf(req *endpoint.Request) ([]queue.State, error) {
 		for name := range strings.SplitSeq(raw, ",") {
 			named := StatesNamed(name)
 			if named == nil {
-				return nil, submit.Refuse(wire.CodeBadRequest,
+				return nil, refusal.New(wire.CodeBadRequest,
 					"invalid state %q: use pending, received, started, retry, success, failure, revoked, skipped, upstream_failed, deferred or removed", endpoint.Clip(name))
 			}
 			states = append(states, named...)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/msgpack"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -47,8 +47,8 @@ const sizeAdvice = "Send large data as a file, or raise --max-value"
 
 // adviseOnSize adds the remedies to the error about a call that is too large. It returns other errors unchanged.
 func adviseOnSize(err error) error {
-	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == wire.CodeTooLarge {
-		return submit.Refuse(refused.Code, "%s. %s", refused.Detail, sizeAdvice)
+	if refused, ok := errors.AsType[*refusal.Error](err); ok && refused.Code == wire.CodeTooLarge {
+		return refusal.New(refused.Code, "%s. %s", refused.Detail, sizeAdvice)
 	}
 	return err
 }
@@ -58,7 +58,7 @@ func (h *Handlers) maxCall() int64 { return h.submitter.Limits().Value + 1<<20 }
 
 func decodeCall(body *endpoint.Body, call *wire.Call) error {
 	if len(body.Bytes) == 0 {
-		return submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a call such as {"task": "MODULE.TASK", "args": []}`)
+		return refusal.New(wire.CodeInvalidJSON, `the body is empty: send a call such as {"task": "MODULE.TASK", "args": []}`)
 	}
 	if _, err := reserveLinks(body); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (h *Handlers) inputOf(req *endpoint.Request, call *wire.Call) (endpoint.Bod
 	case media == "" && req.HTTP.Request().Header.ContentLength() == 0:
 		return endpoint.Body{}, nil // nothing is given
 	case media == wire.TypeForm:
-		return endpoint.Body{}, submit.Refuse(wire.CodeUnsupportedType, "a form cannot name its task in the query: use the part call, or curl --data-binary")
+		return endpoint.Body{}, refusal.New(wire.CodeUnsupportedType, "a form cannot name its task in the query: use the part call, or curl --data-binary")
 	}
 	text := strings.HasPrefix(media, "text/")
 	body, err := req.BodyAs(limit, quoting(text))
@@ -104,7 +104,7 @@ func (h *Handlers) inputOf(req *endpoint.Request, call *wire.Call) (endpoint.Bod
 	case len(body.Bytes) == 0: // an empty file
 		body.Bytes = []byte(`""`)
 	case text && !utf8.Valid(body.Bytes):
-		return body, submit.Refuse(wire.CodeBadRequest, "the text is not valid UTF-8: send it as %s", wire.TypeBinary)
+		return body, refusal.New(wire.CodeBadRequest, "the text is not valid UTF-8: send it as %s", wire.TypeBinary)
 	}
 	if call.Stdin == "" {
 		call.Stdin = "base64"

@@ -8,6 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -91,7 +92,7 @@ func Once(earlier func() ([]queue.ID, error), create func() error) (ids []queue.
 		return ids, err
 	}
 	err = create()
-	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == string(command.CodeExists) { // created in the meantime
+	if refused, ok := errors.AsType[*refusal.Error](err); ok && refused.Code == string(command.CodeExists) { // created in the meantime
 		if ids, failed := earlier(); ids != nil || failed != nil {
 			return ids, failed
 		}
@@ -152,7 +153,7 @@ func (h *Handlers) Current(req *endpoint.Request) (queue.Detail, error) {
 func (h *Handlers) localTask(namespace string, id queue.ID) (queue.Detail, error) {
 	d, ok, err := h.backend.Task(namespace, id)
 	if err == nil && !ok {
-		err = submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q: it never existed, or was deleted after its result_ttl", id, namespace)
+		err = refusal.New(wire.CodeNotFound, "no task %s in namespace %q: it never existed, or was deleted after its result_ttl", id, namespace)
 	}
 	return d, err
 }
@@ -207,5 +208,5 @@ func (h *Handlers) explainRevoke(req *endpoint.Request, err error) error {
 	case v.State == queue.Revoked:
 		return req.SendRaw(http.StatusOK, appendSubmitted(id, clientIDOf(&v), v.State, &v.Spec))
 	}
-	return submit.Refuse(wire.CodeAlreadyEnded, "task %s has already finished: %s", id, v.State)
+	return refusal.New(wire.CodeAlreadyEnded, "task %s has already finished: %s", id, v.State)
 }

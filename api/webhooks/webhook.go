@@ -12,7 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/settings"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -53,7 +53,7 @@ func (h *Handlers) sendWebhook(req *endpoint.Request, status int, namespace, nam
 }
 
 func noWebhook(namespace, name string) error {
-	return submit.Refuse(wire.CodeNotFound, "no webhook %q in namespace %q: create it with PUT /v1/webhooks/%s", name, namespace, name)
+	return refusal.New(wire.CodeNotFound, "no webhook %q in namespace %q: create it with PUT /v1/webhooks/%s", name, namespace, name)
 }
 
 // putWebhook creates (201) or changes (200) a webhook.

@@ -11,6 +11,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -46,7 +47,7 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 		return err
 	}
 	if at, ok := b.Overlaps(rule, ran); ok {
-		return submit.Refuse(wire.CodeConflict, "workflow %q has a run for %s, which is not a tick of its current schedule, so the backfill could repeat "+
+		return refusal.New(wire.CodeConflict, "workflow %q has a run for %s, which is not a tick of its current schedule, so the backfill could repeat "+
 			`its work: leave out that date, or set reprocess to "completed" after the run has ended`, b.Workflow, at.Format(time.RFC3339))
 	}
 	if err := checkExpired(h.submitter, b, rule, ran); err != nil {
@@ -86,7 +87,7 @@ func checkExpired(s *submit.Submitter, b *calendar.Backfill, rule calendar.Sched
 	known := b.CreatedAt.Add(-time.Duration(d.Workflow.TTL))
 	unknown := func(t time.Time) bool { return t.Before(known) && ran[t.UnixNano()] == 0 }
 	if first.CreatedAt < known.UnixNano() && slices.ContainsFunc(b.Next(rule, b.Ticks), unknown) {
-		return submit.Refuse(wire.CodeConflict, "runs of workflow %q before %s may have expired (run_ttl), so the backfill could repeat their work: "+
+		return refusal.New(wire.CodeConflict, "runs of workflow %q before %s may have expired (run_ttl), so the backfill could repeat their work: "+
 			`start later, or set reprocess to "completed" for the dates that must run`, b.Workflow, known.Format(time.RFC3339))
 	}
 	return nil
@@ -113,12 +114,12 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 	}
 	v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: namespace, Name: name})
 	if !ok || !submit.BelongsToWorkflow(&v) {
-		return nil, rule, submit.Refuse(wire.CodeConflict,
+		return nil, rule, refusal.New(wire.CodeConflict,
 			"workflow %q has no schedule, so there is nothing to backfill: add a schedule, or start runs with a logical_date", name)
 	}
 	rule, when, ok := submit.RuleOf(&v)
 	if !ok || len(v.NextTickRun) > 0 {
-		return nil, rule, submit.Refuse(wire.CodeConflict,
+		return nil, rule, refusal.New(wire.CodeConflict,
 			"cannot backfill workflow %q: a task computes its schedule, so past ticks are unknown. Start runs with a logical_date instead", name)
 	}
 	b := &calendar.Backfill{Namespace: namespace, Workflow: name, Schedule: v.Name, Rule: when.Rule, Start: in.Start.InZone(rule.Zone()).UTC(),
@@ -151,7 +152,7 @@ func (h *Handlers) backfillOf(namespace, name string, in *wire.BackfillStart) (*
 	ticks, more := rule.Missed(b.Start.Add(-1), b.End, MaxTicks)
 	switch {
 	case more:
-		return nil, rule, submit.Refuse(wire.CodeTooLarge, "the schedule has more than %d ticks between start and end: split the time into several backfills",
+		return nil, rule, refusal.New(wire.CodeTooLarge, "the schedule has more than %d ticks between start and end: split the time into several backfills",
 			MaxTicks)
 	case len(ticks) == 0:
 		return nil, rule, endpoint.FieldError("start", "the schedule has no past ticks between start and end")
@@ -260,7 +261,7 @@ func (h *Handlers) localBackfill(namespace string, id queue.ID) (b calendar.Back
 		err = json.Unmarshal(d.Body, &b)
 	}
 	if err == nil && (!ok || b.Namespace != namespace) {
-		err = submit.Refuse(wire.CodeNotFound, "no backfill %s in namespace %q", id, namespace)
+		err = refusal.New(wire.CodeNotFound, "no backfill %s in namespace %q", id, namespace)
 	}
 	return b, d.Version, err
 }
@@ -291,7 +292,7 @@ func (h *Handlers) controlBackfill(req *endpoint.Request, do command.RunAction) 
 			return err
 		}
 		if b.Cancelled {
-			return submit.Refuse(wire.CodeAlreadyEnded, "backfill %s is already cancelled", id)
+			return refusal.New(wire.CodeAlreadyEnded, "backfill %s is already cancelled", id)
 		}
 		b.Paused, b.Cancelled = do == command.ActionPause, do == command.ActionCancel
 		body, err := json.Marshal(&b)
@@ -311,7 +312,7 @@ func (h *Handlers) controlBackfill(req *endpoint.Request, do command.RunAction) 
 		}
 		return h.controlBackfillRuns(req, namespace, id, &b, do)
 	}
-	return submit.Refuse(wire.CodeConflict, "backfill %s was changed by other requests at the same time: try again", id)
+	return refusal.New(wire.CodeConflict, "backfill %s was changed by other requests at the same time: try again", id)
 }
 
 func (h *Handlers) controlBackfillRuns(req *endpoint.Request, namespace string, id queue.ID, b *calendar.Backfill, do command.RunAction) error {

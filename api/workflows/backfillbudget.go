@@ -5,7 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -23,11 +23,11 @@ const (
 // admitBackfill refuses a backfill whose runs could not start, and makes room for its document.
 func (h *Handlers) admitBackfill(req *endpoint.Request, b *calendar.Backfill) error {
 	if d, ok := h.backend.Document(command.KindNamespace, "", b.Namespace, 0); ok && d.Attributes.Paused {
-		return submit.Refuse(wire.CodeNamespaceStopped, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s",
+		return refusal.New(wire.CodeNamespaceStopped, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s",
 			b.Namespace)
 	}
 	if int64(b.Ticks)*queue.CountedMeta(b.Meta) > queue.MaxOpenMeta/2 {
-		return submit.Refuse(wire.CodeTooLarge, "the parameters of %d runs have more than %d MiB in total: "+
+		return refusal.New(wire.CodeTooLarge, "the parameters of %d runs have more than %d MiB in total: "+
 			"split the time into several backfills, or pass references to large data", b.Ticks, queue.MaxOpenMeta/2>>20)
 	}
 	return h.deleteOldest(req, b)
@@ -60,7 +60,7 @@ func (h *Handlers) deleteOldest(req *endpoint.Request, b *calendar.Backfill) err
 			return h.deleteBackfills(req, finished)
 		}
 	}
-	return submit.Refuse(wire.CodeConflict, "too many backfills are running: the limit is %d per namespace, with %d MiB of parameters. "+
+	return refusal.New(wire.CodeConflict, "too many backfills are running: the limit is %d per namespace, with %d MiB of parameters. "+
 		"Cancel some, or wait until they end", maxBackfills, maxBackfillBytes>>20)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow/definition"
 )
@@ -75,7 +76,7 @@ func (h *Handlers) putWorkflow(req *endpoint.Request) error {
 // readDefinition returns a body as JSON without spaces.
 func readDefinition(body *endpoint.Body, isYAML bool) ([]byte, error) {
 	if len(body.Bytes) == 0 {
-		return nil, submit.Refuse(wire.CodeInvalidJSON, `the body is empty: send a definition such as {"tasks": {"load": {"task": "MODULE.TASK"}}}`)
+		return nil, refusal.New(wire.CodeInvalidJSON, `the body is empty: send a definition such as {"tasks": {"load": {"task": "MODULE.TASK"}}}`)
 	}
 	if isYAML {
 		if err := body.Reserve(definition.YAMLSize * int64(min(len(body.Bytes), definition.MaxYAML))); err != nil {
@@ -107,5 +108,5 @@ func (h *Handlers) save(req *endpoint.Request, text []byte, d *wire.WorkflowDefi
 			return r, err
 		}
 	}
-	return command.Result{}, submit.Refuse(wire.CodeConflict, "the schedule of workflow %q has ticks too often to change it: pause the workflow first", req.Name)
+	return command.Result{}, refusal.New(wire.CodeConflict, "the schedule of workflow %q has ticks too often to change it: pause the workflow first", req.Name)
 }

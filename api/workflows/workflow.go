@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/api/schedules"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -47,7 +48,7 @@ func (h *Handlers) getRunWorkflow(req *endpoint.Request) error {
 		return err
 	}
 	if v.Workflow == "" {
-		return submit.Refuse(wire.CodeConflict, "run %s is a canvas run: it has no workflow", req.ID)
+		return refusal.New(wire.CodeConflict, "run %s is a canvas run: it has no workflow", req.ID)
 	}
 	return h.sendWorkflow(req, http.StatusOK, req.Namespace, v.Workflow, v.Version)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/calltext"
 	"github.com/windrow-dev/windrow/workflow"
@@ -86,7 +86,7 @@ func (w *nodeLookup) StoreStdout(task *queue.Detail) (string, error) {
 	}
 	defer stdout.Close()
 	digest, err := w.cfg.Submitter.StoreFile(w.ctx, w.run.Namespace, stdout)
-	if refused, ok := errors.AsType[*submit.Error](err); ok && refused.Code == string(command.CodeQuota) {
+	if refused, ok := errors.AsType[*refusal.Error](err); ok && refused.Code == string(command.CodeQuota) {
 		return "", &queue.PermanentError{Err: &queue.Error{Type: refused.Code, Message: refused.Detail}}
 	}
 	return digest, err

@@ -1,7 +1,7 @@
 package retry
 
 import (
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -27,7 +27,7 @@ func checkDurableSteps(state State, v *workflow.RunProgress, c *clearing) error 
 			return err
 		}
 		if durable != nil {
-			return submit.Refuse(wire.CodeConflict, "step %s would repeat the work of task %s, which has already waited or committed: "+
+			return refusal.New(wire.CodeConflict, "step %s would repeat the work of task %s, which has already waited or committed: "+
 				"retry that task first, and choose where it continues. `windrow task retry %[2]s` explains the choice", step.Name, durable.ID)
 		}
 	}

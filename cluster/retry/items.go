@@ -7,6 +7,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -156,7 +157,7 @@ func checkChildRuns(state State, v *workflow.RunProgress, nodes []uint32, repeat
 				return err
 			}
 			if wouldRepeat {
-				return submit.Refuse(wire.CodeConflict, "step %s would repeat the successful items of its child run: use `windrow run retry %s` first, "+
+				return refusal.New(wire.CodeConflict, "step %s would repeat the successful items of its child run: use `windrow run retry %s` first, "+
 					"and retry this run after that one has succeeded. To repeat all items, use `windrow run retry %s %[1]s --all-items`", v.Nodes[n].Name, id, v.ID)
 			}
 		}

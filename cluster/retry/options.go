@@ -1,7 +1,7 @@
 package retry
 
 import (
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -28,7 +28,7 @@ func (o Options) forTask(task *queue.View) (Options, error) {
 	case o.Resume:
 		return Options{Version: task.Spec.Version, Resume: true}, nil
 	}
-	return o, submit.Refuse(wire.CodeChoiceRequired,
+	return o, refusal.New(wire.CodeChoiceRequired,
 		"task %s has already waited or committed, so a retry can repeat work: choose resume or from_start. windrow task retry %[1]s explains both", task.ID)
 }
 
@@ -39,10 +39,10 @@ func (o Options) forFailure(f failure) (Options, error) {
 	}
 	isPart := !f.step.IsZero() && f.durable.ID != f.step
 	if isPart && o.Resume {
-		return o, submit.Refuse(wire.CodeConflict, "task %s is only a part of its step, such as an item of a map: retry it from the start", f.durable.ID)
+		return o, refusal.New(wire.CodeConflict, "task %s is only a part of its step, such as an item of a map: retry it from the start", f.durable.ID)
 	}
 	if isPart && !o.FromStart {
-		return o, submit.Refuse(wire.CodeChoiceRequired, "the retry would call task %s from its first line, although it has already waited or committed. "+
+		return o, refusal.New(wire.CodeChoiceRequired, "the retry would call task %s from its first line, although it has already waited or committed. "+
 			"It is only a part of its step, and cannot resume: choose from_start (--from-start) to repeat its work", f.durable.ID)
 	}
 	return o.forTask(f.durable)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -85,13 +86,13 @@ func New(state State, submitter *submit.Submitter, resubmitter *Resubmitter) *Re
 func (r *Retrier) progress(namespace string, run queue.ID) (*workflow.RunProgress, error) {
 	v, ok, err := r.state.RunProgress(namespace, run)
 	if err == nil && !ok {
-		err = submit.Refuse(wire.CodeNotFound, "no run %s in namespace %q: it has expired or was deleted", run, namespace)
+		err = refusal.New(wire.CodeNotFound, "no run %s in namespace %q: it has expired or was deleted", run, namespace)
 	}
 	return &v, err
 }
 
 func noTask(namespace string, id queue.ID) error {
-	return submit.Refuse(wire.CodeNotFound, "no task %s in namespace %q", id, namespace)
+	return refusal.New(wire.CodeNotFound, "no task %s in namespace %q", id, namespace)
 }
 
 func fieldError(field, reason string) error { return &wire.FieldError{Field: field, Reason: reason} }

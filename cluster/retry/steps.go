@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -81,9 +82,9 @@ func (r *Retrier) clearInRuns(ctx context.Context, req Request, v *workflow.RunP
 		case c.options.DryRun:
 			return clearedOf(v, nil), nil
 		case c.options.FailedOnly:
-			return nil, submit.Refuse(wire.CodeConflict, "nothing to retry: none of these steps has failed. To run a step again anyway, name it, or select all steps")
+			return nil, refusal.New(wire.CodeConflict, "nothing to retry: none of these steps has failed. To run a step again anyway, name it, or select all steps")
 		}
-		return nil, submit.Refuse(wire.CodeConflict, "nothing to retry: none of these steps has run. To run a step that a branch skipped, retry the branch")
+		return nil, refusal.New(wire.CodeConflict, "nothing to retry: none of these steps has run. To run a step that a branch skipped, retry the branch")
 	}
 	earlier, later, err := r.otherRuns(ctx, v, &c.options)
 	if err != nil {
@@ -161,7 +162,7 @@ func (r *Retrier) otherRuns(ctx context.Context, v *workflow.RunProgress, in *wi
 			}
 		}
 		if len(found) > maxOtherRuns {
-			return nil, nil, submit.Refuse(wire.CodeTooLarge, "more than %d runs match: clear them in parts, starting from several runs", maxOtherRuns)
+			return nil, nil, refusal.New(wire.CodeTooLarge, "more than %d runs match: clear them in parts, starting from several runs", maxOtherRuns)
 		}
 		if next.IsZero() {
 			break
@@ -218,8 +219,8 @@ func (r *Retrier) clear(req Request, v *workflow.RunProgress, c *clearing) (*wir
 	if err == nil && !c.options.DryRun {
 		out, err = r.propose(req, v, set)
 	}
-	if e, ok := errors.AsType[*submit.Error](err); ok && e.Code == wire.CodeTaskNotFound {
-		return nil, submit.Refuse(e.Code, "%s. The run keeps the steps that it started with: set version to one that has their tasks, or start a new run", e.Detail)
+	if e, ok := errors.AsType[*refusal.Error](err); ok && e.Code == wire.CodeTaskNotFound {
+		return nil, refusal.New(e.Code, "%s. The run keeps the steps that it started with: set version to one that has their tasks, or start a new run", e.Detail)
 	}
 	if err != nil {
 		return nil, err
@@ -238,8 +239,8 @@ func (r *Retrier) propose(req Request, v *workflow.RunProgress, set *command.Cle
 		}
 	}
 	_, index, err := req.Propose(set)
-	if e, ok := errors.AsType[*submit.Error](err); ok && e.Code == wire.CodeNotFound {
-		return nil, submit.Refuse(wire.CodeConflict, "run %s has just finished: try again", v.ID)
+	if e, ok := errors.AsType[*refusal.Error](err); ok && e.Code == wire.CodeNotFound {
+		return nil, refusal.New(wire.CodeConflict, "run %s has just finished: try again", v.ID)
 	}
 	if err != nil {
 		return nil, err

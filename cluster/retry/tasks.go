@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -27,9 +27,9 @@ func (r *Retrier) Task(ctx context.Context, req Request, id queue.ID, o Options)
 	case req.isRepeated():
 		return r.replacement(req.Namespace, id)
 	case task.State != queue.Failure:
-		return nil, submit.Refuse(wire.CodeConflict, "task %s has not failed: its state is %s", id, task.State)
+		return nil, refusal.New(wire.CodeConflict, "task %s has not failed: its state is %s", id, task.State)
 	case !task.RetriedAs.IsZero():
-		return nil, submit.Refuse(wire.CodeConflict, "task %s was already retried, by task or map %s", id, task.RetriedAs)
+		return nil, refusal.New(wire.CodeConflict, "task %s was already retried, by task or map %s", id, task.RetriedAs)
 	}
 	f, err := r.locate(req.Namespace, &task)
 	switch {
@@ -54,9 +54,9 @@ func (r *Retrier) taskOfStep(req Request, f failure, o Options) (*wire.TaskRetry
 	cleared, err := r.retryStep(req, f, o, false, req.Idempotency)
 	switch {
 	case errors.Is(err, errStepReplaced):
-		return nil, submit.Refuse(wire.CodeConflict, "task %s cannot be retried: its step has since been retried or marked", f.task)
+		return nil, refusal.New(wire.CodeConflict, "task %s cannot be retried: its step has since been retried or marked", f.task)
 	case errors.Is(err, errStepRunning):
-		return nil, submit.Refuse(wire.CodeConflict, "task %s belongs to a step that is still running: retry it after the step has ended", f.task)
+		return nil, refusal.New(wire.CodeConflict, "task %s belongs to a step that is still running: retry it after the step has ended", f.task)
 	case err != nil:
 		return nil, err
 	}
@@ -384,7 +384,7 @@ func (r *Retrier) refuseChildRetry(namespace string, f failure) error {
 	if parentFailed { // otherwise the command would repeat all of the parent's step
 		advice += ". After that run has succeeded, continue its parent with `" + then + "`"
 	}
-	return submit.Refuse(wire.CodeConflict, "task %s belongs to a child run, and a retry would repeat all of that run: %s", f.task, advice)
+	return refusal.New(wire.CodeConflict, "task %s belongs to a child run, and a retry would repeat all of that run: %s", f.task, advice)
 }
 
 // commandLine returns the CLI command that clears the step of a task. failed reports that

@@ -13,6 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/keyring"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -85,9 +86,9 @@ func (s *Store) Unseal(sealed string, to ...string) ([]byte, error) {
 func keyError(err error) error {
 	switch {
 	case errors.Is(err, keyring.ErrNoKey):
-		return submit.Refuse(wire.CodeNoSecretsKey, "%v", err)
+		return refusal.New(wire.CodeNoSecretsKey, "%v", err)
 	case errors.Is(err, keyring.ErrUnknownKey):
-		return submit.Refuse(wire.CodeNoSecretsKey, "the stored secret was %v; add that key, or send the secret and the headers again", err)
+		return refusal.New(wire.CodeNoSecretsKey, "the stored secret was %v; add that key, or send the secret and the headers again", err)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -31,7 +32,7 @@ func (s *Submitter) checkArguments(ctx context.Context, d *taskDefaults, c *wire
 	n := int64(len(c.Input) + len(c.Args) + len(c.Kwargs))
 	if n > largeCheck && n <= schema.MaxChecked {
 		if !s.Memory.Take(n * checkOverhead) {
-			return Refuse(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
+			return refusal.New(wire.CodeBusy, "the node has no memory left for large requests: try again in a few seconds")
 		}
 		defer s.Memory.Give(n * checkOverhead)
 		select {

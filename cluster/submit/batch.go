@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -39,14 +40,14 @@ func (s *Submitter) Batch(ctx context.Context, namespace string, body []byte) (*
 	b.trace = tracing.Of(ctx)
 	err := wire.EachCall(body, func(call *wire.Call) error { return b.read(ctx, call) })
 	if err == nil && len(b.linked) == 0 {
-		err = Refuse(wire.CodeBadRequest, "the batch is empty: send calls, one per line or as a JSON array")
+		err = refusal.New(wire.CodeBadRequest, "the batch is empty: send calls, one per line or as a JSON array")
 	}
 	return b, err
 }
 
 func (b *Batch) read(ctx context.Context, call *wire.Call) error {
 	if len(b.linked) == wire.MaxBatch {
-		return Refuse(wire.CodeTooLarge, "a batch can have at most %d calls: split it", wire.MaxBatch)
+		return refusal.New(wire.CodeTooLarge, "a batch can have at most %d calls: split it", wire.MaxBatch)
 	}
 	if call.IdempotencyKey != "" {
 		return fieldError("idempotency_key", "not allowed inside a batch: send one key for the whole batch in the header "+wire.HeaderIdempotencyKey)

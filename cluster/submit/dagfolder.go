@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -58,7 +59,7 @@ func (w *Workflow) checkPools() error {
 				continue
 			}
 			if d, ok := w.graph.submitter.cluster.Document(command.KindPool, w.graph.namespace, name, 0); !ok || d.Attributes.PoolSlots < slots {
-				return Refuse(wire.CodePoolNotFound, "no pool %q with enough slots: create it with windrow queue pool set %s --slots %d, or more",
+				return refusal.New(wire.CodePoolNotFound, "no pool %q with enough slots: create it with windrow queue pool set %s --slots %d, or more",
 					name, name, max(slots, 1))
 			}
 		}

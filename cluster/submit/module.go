@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -169,7 +170,7 @@ func inManifest(kind, name string, err error) error {
 	if e == nil || e.Code == wire.CodeNameTaken {
 		return err
 	}
-	return Refuse(wire.CodeInvalidModule, "%s %q: %s", kind, name, e.Detail)
+	return refusal.New(wire.CodeInvalidModule, "%s %q: %s", kind, name, e.Detail)
 }
 
 func (m *Module) addWorkflow(ctx context.Context, in scope, x *wire.ModuleWorkflow) error {
@@ -189,7 +190,7 @@ func (m *Module) addWorkflow(ctx context.Context, in scope, x *wire.ModuleWorkfl
 			return err
 		}
 		if doc.Module != module {
-			return Refuse(wire.CodeNameTaken,
+			return refusal.New(wire.CodeNameTaken,
 				"workflow %q already exists and does not belong to module %s: delete it, or rename the module's workflow", x.Name, module)
 		}
 	}
@@ -224,7 +225,7 @@ func (m *Module) addSchedule(ctx context.Context, in scope, x *wire.ModuleWorkfl
 	module := m.Info.Name
 	checked := s.newestVersion(command.KindSchedule, in.namespace, x.Name)
 	if _, exists := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: x.Name}); exists && !contains(m.old.Schedules, x.Name) {
-		return Refuse(wire.CodeNameTaken,
+		return refusal.New(wire.CodeNameTaken,
 			"schedule %q already exists and does not belong to module %s: delete it, or rename the module's schedule", x.Name, module)
 	}
 	var d wire.ScheduleDefinition
@@ -266,7 +267,7 @@ func encodeModule(m *wire.Module) ([]byte, error) {
 	doc := moduleDoc{Module: *m}
 	tasks, err := json.Marshal(m.Tasks)
 	if len(tasks) > queue.MaxModuleTasks {
-		return nil, Refuse(wire.CodeTooLarge, "the manifest is too large: its %d tasks need %d KiB; the limit is %d KiB. Split the module",
+		return nil, refusal.New(wire.CodeTooLarge, "the manifest is too large: its %d tasks need %d KiB; the limit is %d KiB. Split the module",
 			len(m.Tasks), len(tasks)>>10, queue.MaxModuleTasks>>10)
 	}
 	if len(tasks) > command.MaxCommand {
@@ -326,7 +327,7 @@ func (s *Submitter) FindModule(namespace, name string, version uint32) (command.
 	case ok:
 		return d, nil
 	case version == 0:
-		return d, Refuse(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", name, namespace, name)
+		return d, refusal.New(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", name, namespace, name)
 	}
-	return d, Refuse(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", name, namespace, version, name)
+	return d, refusal.New(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", name, namespace, version, name)
 }

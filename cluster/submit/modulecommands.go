@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -109,12 +110,12 @@ func (m *Module) command() (upload *command.PutModule, stages []*command.Stage, 
 // checkUploadSize refuses an upload that is too large even if its documents are staged.
 func checkUploadSize(upload *command.PutModule) error {
 	if size := command.SizeOf(upload); size > queue.MaxStagedDocuments {
-		return Refuse(wire.CodeTooLarge, "the manifest is too large: its %d workflows and %d schedules need %d KiB; the limit is %d KiB. Split the module",
+		return refusal.New(wire.CodeTooLarge, "the manifest is too large: its %d workflows and %d schedules need %d KiB; the limit is %d KiB. Split the module",
 			len(upload.Workflows), len(upload.Schedules), size>>10, queue.MaxStagedDocuments>>10)
 	}
 	last := &command.PutModule{Module: upload.Module, Delete: upload.Delete}
 	if upload.Module.Size() > queue.MaxDocument || command.SizeOf(last) > maxUpload {
-		return Refuse(wire.CodeTooLarge, "the manifest is too large: the list of its %d tasks and %d workflows needs %d KiB; the limit is %d KiB. Split the module",
+		return refusal.New(wire.CodeTooLarge, "the manifest is too large: the list of its %d tasks and %d workflows needs %d KiB; the limit is %d KiB. Split the module",
 			len(upload.Module.Attributes.Tasks), len(upload.Workflows), command.SizeOf(last)>>10, queue.MaxDocument>>10)
 	}
 	return nil

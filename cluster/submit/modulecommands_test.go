@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -108,7 +109,7 @@ func TestModule_largestManifest(t *testing.T) {
 				}
 			}
 			_, err := upload(t, c, s, moduleWith("sha256:1", workflows, schedules))
-			var e *Error
+			var e *refusal.Error
 			switch {
 			case err == nil:
 				fits++
@@ -141,7 +142,7 @@ func TestModule_refusesWrongManifests(t *testing.T) {
 			map[string]string{"s": `{"every":"1m","workflow":"w"}`}, wire.CodeInvalidModule, `schedule "s": params.n`},
 	} {
 		_, err := s.Module(t.Context(), "default", moduleWith("sha256:1", x.workflows, x.schedules))
-		var e *Error
+		var e *refusal.Error
 		if !errors.As(err, &e) || e.Code != x.code || !strings.Contains(e.Detail, x.want) {
 			t.Errorf("got %v, want %s: %s", err, x.code, x.want)
 		}
@@ -175,7 +176,7 @@ func TestModule_cannotTakeANameThatWasFreeWhenItWasChecked(t *testing.T) {
 				t.Errorf("%s: %+v, %v; outdated: %t", name, r, err, late.Outdated())
 			}
 		}
-		if _, err := s.Module(t.Context(), "default", x.late); err == nil || ErrorOf(err).Code != wire.CodeNameTaken {
+		if _, err := s.Module(t.Context(), "default", x.late); err == nil || refusal.Of(err).Code != wire.CodeNameTaken {
 			t.Errorf("%s, checked again: %v", name, err)
 		}
 	}

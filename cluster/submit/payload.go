@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -45,7 +46,7 @@ func payloadOf(c *wire.Call, d *taskDefaults, l *Limits) (queue.Payload, error) 
 		return p, err
 	}
 	if n := int64(len(c.Input) + len(c.Args) + len(c.Kwargs)); n > l.Value {
-		return p, Refuse(wire.CodeTooLarge, "the arguments have %d bytes; the limit is %d. Send large data as a file, or raise --max-value", n, l.Value)
+		return p, refusal.New(wire.CodeTooLarge, "the arguments have %d bytes; the limit is %d. Send large data as a file, or raise --max-value", n, l.Value)
 	}
 	if len(c.Headers) > maxHeaders {
 		return p, fieldError("headers", "larger than 16 KiB: pass large values as input")

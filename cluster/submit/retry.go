@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -67,7 +68,7 @@ func (b *Batch) changeVersion(r *resolvedCall, version uint32) error {
 		return err
 	}
 	if !slices.Contains(module.Attributes.Tasks, old.Task) {
-		return Refuse(wire.CodeTaskNotFound, "version %d of module %s has no task %s: to retry it with the code that it had, set version to %d",
+		return refusal.New(wire.CodeTaskNotFound, "version %d of module %s has no task %s: to retry it with the code that it had, set version to %d",
 			module.Version, module.Name, old.Task, old.Version)
 	}
 	r.spec.Version, r.spec.VersionNamed = module.Version, version != 0

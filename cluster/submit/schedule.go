@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 	"github.com/windrow-dev/windrow/workflow/calendar"
@@ -64,7 +65,7 @@ func (s *Submitter) workflowSchedule(ctx context.Context, in scope, name string,
 	}
 	p.ifVersion = s.newestVersion(command.KindSchedule, in.namespace, name)
 	if v, ok := s.cluster.Schedule(workflow.ScheduleName{Namespace: in.namespace, Name: name}); ok && !BelongsToWorkflow(&v) {
-		return nil, Refuse(wire.CodeNameTaken, "schedule %q already exists and runs something else: delete it, or leave out schedule", name)
+		return nil, refusal.New(wire.CodeNameTaken, "schedule %q already exists and runs something else: delete it, or leave out schedule", name)
 	}
 	return p, nil
 }
@@ -98,7 +99,7 @@ func (s *Submitter) newSchedule(ctx context.Context, in scope, name string, d *w
 		return nil, err
 	}
 	if len(p.template)+len(p.nextTick)+len(p.Body) > command.MaxCommand {
-		return nil, Refuse(wire.CodeTooLarge,
+		return nil, refusal.New(wire.CodeTooLarge,
 			"the schedule is too large: the limit is %d KiB. Pass large arguments as a reference, such as a URL", command.MaxCommand>>10/2)
 	}
 	return p, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -64,7 +65,7 @@ func (s *Submitter) canvasTemplate(ctx context.Context, in scope, canvas *wire.C
 		}
 	}
 	if !r.parts.small() {
-		return nil, Refuse(wire.CodeTooLarge, "the run is too large for a schedule: the limit is %d tasks and joins, with %d KiB in total. "+
+		return nil, refusal.New(wire.CodeTooLarge, "the run is too large for a schedule: the limit is %d tasks and joins, with %d KiB in total. "+
 			"Start more tasks from inside a task", command.MaxSubmit, command.MaxCommand>>10)
 	}
 	run, err := r.part(0)

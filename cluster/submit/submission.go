@@ -13,6 +13,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -47,7 +48,7 @@ const (
 func (i *inheritance) add(bytes int) error {
 	i.bytes += bytes
 	if i.bytes > maxInherited {
-		return Refuse(wire.CodeTooLarge, "labels and defaults add more than %d MiB to the calls: use smaller ones, or fewer calls", maxInherited>>20)
+		return refusal.New(wire.CodeTooLarge, "labels and defaults add more than %d MiB to the calls: use smaller ones, or fewer calls", maxInherited>>20)
 	}
 	return nil
 }
@@ -222,7 +223,7 @@ func (b *submission) find(ctx context.Context, c *wire.Call) error {
 		return err
 	}
 	if found.module == queue.Builtin && SenderOf(ctx).NoBuiltin && b.scope.upload == nil { // uploaded code could call it itself
-		return Refuse(wire.CodeForbidden,
+		return refusal.New(wire.CodeForbidden,
 			`calling the built-in task %s needs the right "configure": start a workflow that contains it, or use another token`, c.Task)
 	}
 	b.defaults, err = b.submitter.findTaskDefaults(b.scope, found.module, found.task, found.version)
@@ -378,13 +379,13 @@ func (s *Submitter) earlier(namespace string, clients []*queue.ClientID, unnamed
 		case !ok || c.Reuse && v.State.Final():
 			continue
 		case v.Client.Call != c.Call:
-			return nil, Refuse(wire.CodeIdempotency, "the id %q belongs to another call: choose a new one", c.Text)
+			return nil, refusal.New(wire.CodeIdempotency, "the id %q belongs to another call: choose a new one", c.Text)
 		}
 		known = c.Text
 		ids = append(ids, v.ID)
 	}
 	if ids != nil && (len(ids) != len(clients) || unnamed) {
-		return nil, Refuse(wire.CodeIdempotency,
+		return nil, refusal.New(wire.CodeIdempotency,
 			"a task with the id %q exists, but not for all calls of this request: choose new ids, and give every call one", known)
 	}
 	return ids, nil

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -121,20 +122,20 @@ const maxManifest = queue.MaxModuleTasks
 // checkDeclarations refuses a module whose tasks have invalid schemas or defaults.
 func (s *Submitter) checkDeclarations(m *wire.Module) error {
 	if err := wire.CheckNetwork(m.Network); err != nil {
-		return Refuse(wire.CodeInvalidModule, "network: %v", err)
+		return refusal.New(wire.CodeInvalidModule, "network: %v", err)
 	}
 	size := 0
 	for i := range m.Tasks {
 		if err := wire.CheckNetwork(m.Tasks[i].Network()); err != nil {
-			return Refuse(wire.CodeInvalidModule, "task %q: network: %v", m.Tasks[i].Name, err)
+			return refusal.New(wire.CodeInvalidModule, "task %q: network: %v", m.Tasks[i].Name, err)
 		}
 		size += len(m.Tasks[i].Description) + len(m.Tasks[i].Params) + len(m.Tasks[i].Result) + len(m.Tasks[i].Defaults)
 		if err := checkTaskDefaults(&m.Tasks[i], &s.limits); err != nil {
-			return Refuse(wire.CodeInvalidModule, "%v", err)
+			return refusal.New(wire.CodeInvalidModule, "%v", err)
 		}
 	}
 	if size > maxManifest {
-		return Refuse(wire.CodeInvalidModule,
+		return refusal.New(wire.CodeInvalidModule,
 			"the descriptions, params and defaults of the module's tasks have %d bytes in total; the limit is %d", size, maxManifest)
 	}
 	return nil
@@ -206,7 +207,7 @@ func (s *Submitter) checkTask(ctx context.Context, in scope, spec *queue.Spec, f
 		if slices.ContainsFunc(m.Tasks, func(t wire.ModuleTask) bool { return t.Name == spec.Task }) {
 			return nil
 		}
-		return &Error{Code: wire.CodeTaskNotFound, Field: field, Detail: "the module has no task " + spec.Task}
+		return &refusal.Error{Code: wire.CodeTaskNotFound, Field: field, Detail: "the module has no task " + spec.Task}
 	}
 	if spec.Module == queue.Builtin {
 		if _, err := s.builtin(ctx, spec.Task); err != nil {
@@ -227,7 +228,7 @@ func (s *Submitter) checkTask(ctx context.Context, in scope, spec *queue.Spec, f
 	if has {
 		return nil
 	}
-	e := &Error{Code: wire.CodeModuleNotFound, Field: field}
+	e := &refusal.Error{Code: wire.CodeModuleNotFound, Field: field}
 	switch {
 	case known:
 		e.Code = wire.CodeTaskNotFound

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -29,7 +30,7 @@ func (u *UploadQuota) CheckUpload(namespace string) error {
 	if limit == 0 || u.ledger.isBelow(namespace, limit-used, time.Now(), u.countedIn(namespace)) {
 		return nil
 	}
-	return Refuse(wire.CodeQuota, "quota %s of namespace %q is used up: %d of %d are used, unused uploads of the last hour not included: "+
+	return refusal.New(wire.CodeQuota, "quota %s of namespace %q is used up: %d of %d are used, unused uploads of the last hour not included: "+
 		"delete finished tasks, or raise the quota with: windrow namespace set %s --quota %s=N",
 		command.QuotaBytes, namespace, used, limit, namespace, command.QuotaBytes)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
@@ -100,7 +101,7 @@ func inNode(n *definition.Node, err error) error {
 	if n.Field != "" {
 		at += "." + n.Field
 	}
-	if e, ok := errors.AsType[*Error](err); ok && e.Field != "" {
+	if e, ok := errors.AsType[*refusal.Error](err); ok && e.Field != "" {
 		own := *e
 		own.Field = at + "." + e.Field
 		own.Detail = own.Field + ": " + e.Detail
@@ -265,7 +266,7 @@ func (w *Workflow) put(ifVersion uint32, inline bool) (put *command.PutDocument,
 		return nil, nil, err
 	}
 	if len(body) > command.MaxCommand {
-		return nil, nil, Refuse(wire.CodeTooLarge, "the definition is too large: %d KiB compressed; the limit is %d. "+
+		return nil, nil, refusal.New(wire.CodeTooLarge, "the definition is too large: %d KiB compressed; the limit is %d. "+
 			"Move parts into workflows of their own (steps of kind workflow), and pass large inputs as references", len(body)>>10, command.MaxCommand>>10)
 	}
 	g := w.graph
@@ -305,15 +306,15 @@ func (s *Submitter) FindWorkflow(namespace, name string, version uint32) (comman
 	case version == 0:
 		return d, s.noWorkflow(namespace, name)
 	}
-	return d, Refuse(wire.CodeNotFound, "workflow %q in namespace %q has no version %d: GET /v1/workflows/%s lists its versions", name, namespace, version, name)
+	return d, refusal.New(wire.CodeNotFound, "workflow %q in namespace %q has no version %d: GET /v1/workflows/%s lists its versions", name, namespace, version, name)
 }
 
 // noWorkflow returns the error for a missing workflow. Its name may be written like a task's, as MODULE.NAME.
 func (s *Submitter) noWorkflow(namespace, name string) error {
 	_, own, _ := strings.Cut(name, ".")
 	if _, ok := s.cluster.Document(command.KindWorkflow, namespace, own, 0); ok {
-		return Refuse(wire.CodeNotFound, "no workflow %q in namespace %q: use %q, because the name of a workflow does not include its module",
+		return refusal.New(wire.CodeNotFound, "no workflow %q in namespace %q: use %q, because the name of a workflow does not include its module",
 			name, namespace, own)
 	}
-	return Refuse(wire.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", name, namespace, name)
+	return refusal.New(wire.CodeNotFound, "no workflow %q in namespace %q: create it with PUT /v1/workflows/%s", name, namespace, name)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/internal/codec"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/schema"
 	"github.com/windrow-dev/windrow/queue/tracing"
@@ -50,7 +51,7 @@ type Requested struct {
 func (m *WorkflowRunMeta) encode() ([]byte, error) {
 	b, err := json.Marshal(m)
 	if err == nil && len(b) > queue.MaxRunMeta {
-		err = Refuse(wire.CodeTooLarge, "the parameters of the run are too large (limit %d KiB): pass a reference to large data, such as a URL", queue.MaxRunMeta>>10)
+		err = refusal.New(wire.CodeTooLarge, "the parameters of the run are too large (limit %d KiB): pass a reference to large data, such as a URL", queue.MaxRunMeta>>10)
 	}
 	return b, err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/store"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/node/blobs"
 	"github.com/windrow-dev/windrow/node/resources"
 	"github.com/windrow-dev/windrow/node/server"
@@ -51,15 +51,15 @@ func (s *Service) CheckRestore(ctx context.Context, c *wire.RestoreCheck) (missi
 // delete data by mistake.
 func (s *Service) restorable(ctx context.Context, b *wire.Backup, replace bool) error {
 	if b.StateMachineVersion > state.Version {
-		return submit.Refuse(wire.CodeConflict,
+		return refusal.New(wire.CodeConflict,
 			"the backup was written by windrowd %s, which is newer than this one, %s: upgrade all servers first", b.Version, s.cfg.Release)
 	}
 	if b.StateMachineVersion < state.OldestVersion {
-		return submit.Refuse(wire.CodeConflict, "the backup was written by windrowd %s, which is no longer supported: restore it with that version", b.Version)
+		return refusal.New(wire.CodeConflict, "the backup was written by windrowd %s, which is no longer supported: restore it with that version", b.Version)
 	}
 	for _, id := range b.SecretsKeys {
 		if !s.keys.Has(id) {
-			return submit.Refuse(wire.CodeNoSecretsKey,
+			return refusal.New(wire.CodeNoSecretsKey,
 				"the backup's secrets are encrypted with key %s, which server %s lacks: start all servers with a --secrets-key-file that contains it. "+
 					"If the key is lost, add --without-secrets-key, and set all secrets again after the restore", id, s.server.ID)
 		}
@@ -69,7 +69,7 @@ func (s *Service) restorable(ctx context.Context, b *wire.Backup, replace bool) 
 	}
 	found, err := s.findData(ctx)
 	if err == nil && found != "" {
-		err = submit.Refuse(wire.CodeConflict,
+		err = refusal.New(wire.CodeConflict,
 			"nothing was changed: this cluster is in use, because it has %s. Restore into a new cluster, or add --replace to delete all its data", found)
 	}
 	return err
@@ -130,7 +130,7 @@ func (s *Service) answerRestore(ctx context.Context, body []byte) ([]byte, error
 
 func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 	if !s.restoring.TryLock() {
-		return submit.Refuse(wire.CodeBusy, "a restore is already running: wait until it has ended")
+		return refusal.New(wire.CodeBusy, "a restore is already running: wait until it has ended")
 	}
 	defer s.restoring.Unlock()
 	if err := s.restorable(ctx, &r.Backup, r.Replace); err != nil {
@@ -150,7 +150,7 @@ func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 	defer snapshot.Close()
 	err := s.server.Cluster().Restore(ctx, snapshot, edit)
 	if errors.Is(err, cluster.ErrBackup) || errors.Is(err, store.ErrSnapshot) {
-		return submit.Refuse(wire.CodeBadRequest, "the state of the backup is damaged: %v", err)
+		return refusal.New(wire.CodeBadRequest, "the state of the backup is damaged: %v", err)
 	}
 	return server.APIError(err)
 }
@@ -182,7 +182,7 @@ func (s *Service) fetchState(ctx context.Context, parts []string) error {
 	}
 	free, err := s.server.Store().FreeSpace()
 	if need := restoreCopies*size + resources.MinFree; err == nil && free.Free < need {
-		return submit.Refuse(wire.CodeDiskFull, "nothing was changed: the restore needs %s of free disk space on server %s, which has %s",
+		return refusal.New(wire.CodeDiskFull, "nothing was changed: the restore needs %s of free disk space on server %s, which has %s",
 			resources.MiB(need), s.server.ID, resources.MiB(free.Free))
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/aws"
@@ -119,7 +120,7 @@ func (l *Local) UploadEnvironment(ctx context.Context, namespace, module string,
 	}
 	e, err := l.secrets.Environment(namespace, module, env)
 	if err != nil {
-		return nil, nil, submit.Refuse(wire.CodeInvalidModule, "%v", err)
+		return nil, nil, refusal.New(wire.CodeInvalidModule, "%v", err)
 	}
 	return e.Values, e.Secrets, nil
 }

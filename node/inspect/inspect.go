@@ -15,7 +15,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/node/blobs"
 	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/placement"
@@ -55,15 +55,15 @@ func (r *Records) open(ctx context.Context, t *queue.Detail, failed bool, use fu
 	}
 	switch o, ok, err := r.calls.OpenRecord(ctx, t.Spec.Namespace, t.ID, failed); {
 	case err != nil:
-		return submit.Refuse(wire.CodeConflict, "cannot open the record of task %s: %v", t.ID, err)
+		return refusal.New(wire.CodeConflict, "cannot open the record of task %s: %v", t.ID, err)
 	case !failed && (!ok || t.State == queue.Received || t.State == queue.Started):
-		return submit.Refuse(wire.CodeConflict, "task %s has no stack, because it does not wait inside its function: its state is %s", t.ID, t.State)
+		return refusal.New(wire.CodeConflict, "task %s has no stack, because it does not wait inside its function: its state is %s", t.ID, t.State)
 	case ok:
 		return use(&o)
 	case !slices.ContainsFunc(t.Attempts, func(a queue.Attempt) bool { return a.Error != nil }) && t.State != queue.Failure:
-		return submit.Refuse(wire.CodeConflict, "task %s has no failed attempt to replay: its state is %s", t.ID, t.State)
+		return refusal.New(wire.CodeConflict, "task %s has no failed attempt to replay: its state is %s", t.ID, t.State)
 	}
-	return submit.Refuse(wire.CodeConflict, "the failure of task %s has no record, as after a timeout, a lost worker or much data, or in a command module: "+
+	return refusal.New(wire.CodeConflict, "the failure of task %s has no record, as after a timeout, a lost worker or much data, or in a command module: "+
 		"run it on your machine with windrow task replay --live, or in the cluster with windrow task retry", t.ID)
 }
 
@@ -81,7 +81,7 @@ func (r *Records) Failed(ctx context.Context, t *queue.Detail) (*wire.TaskRecord
 func (r *Records) Code(ctx context.Context, t *queue.Detail, digest string) (piece []byte, err error) {
 	err = r.open(ctx, t, true, func(o *hostcalls.OpenedRecord) error {
 		if !slices.Contains(o.Code, digest) {
-			return submit.Refuse(wire.CodeNotFound, "the record of task %s has no such code: get the record again", t.ID)
+			return refusal.New(wire.CodeNotFound, "the record of task %s has no such code: get the record again", t.ID)
 		}
 		sealed, err := blobs.Values{Store: r.server.Blobs}.Get(ctx, digest)
 		piece = host.OpenPiece(o.Keys, sealed)
@@ -106,7 +106,7 @@ func (r *Records) Stack(ctx context.Context, t *queue.Detail) (stack *wire.Stack
 		case err != nil:
 			return err
 		case shown.Interrupted != "":
-			return submit.Refuse(wire.CodeConflict, "a copy of the function has ended with %.100s before it showed its stack. The task is unchanged", shown.Interrupted)
+			return refusal.New(wire.CodeConflict, "a copy of the function has ended with %.100s before it showed its stack. The task is unchanged", shown.Interrupted)
 		}
 		stack, err = readStack(shown.Output, o.Secrets, &t.Payload)
 		return err
@@ -127,7 +127,7 @@ func (r *Records) functionOf(t *queue.Detail, o *hostcalls.OpenedRecord) (*place
 	}
 	module, ok := r.server.Machine().Document(command.KindModule, s.Namespace, s.Module, s.Version)
 	if !ok {
-		return nil, submit.Refuse(wire.CodeConflict, "version %d of module %q was deleted", s.Version, s.Module)
+		return nil, refusal.New(wire.CodeConflict, "version %d of module %q was deleted", s.Version, s.Module)
 	}
 	f.Digest = module.Digest
 	return f, nil
@@ -145,7 +145,7 @@ func readStack(output []byte, secrets []string, p *queue.Payload) (*wire.Stack, 
 	err := json.Unmarshal(output, &first)
 	frames := slices.DeleteFunc(first[:], func(f *wire.StackFrame) bool { return f == nil })
 	if err != nil || len(frames) == 0 || slices.ContainsFunc(frames, func(f *wire.StackFrame) bool { return f.File == "" || f.Line == 0 }) {
-		return nil, submit.Refuse(wire.CodeConflict, "the function waits, but its SDK does not show its stack")
+		return nil, refusal.New(wire.CodeConflict, "the function waits, but its SDK does not show its stack")
 	}
 	known, err := (*redact.Exact)(nil).With(secrets...)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/keyring"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -67,19 +67,19 @@ func (m *Manager) reachableServers(ctx context.Context) ([]wire.Node, error) {
 	status.Nodes = slices.DeleteFunc(status.Nodes, func(s wire.Node) bool { return lost(s) && !s.Voter })
 	if i := slices.IndexFunc(status.Nodes, lost); i >= 0 {
 		id := status.Nodes[i].ID
-		return nil, submit.Refuse(wire.CodeConflict,
+		return nil, refusal.New(wire.CodeConflict,
 			"nothing was changed: server %s does not answer. Start it, or run windrow cluster remove %s if it is lost", id, id)
 	}
 	own := slices.IndexFunc(status.Nodes, func(s wire.Node) bool { return s.ID == m.server.ID })
 	if own < 0 {
-		return nil, submit.Refuse(wire.CodeConflict, "server %s has not joined the cluster yet", m.server.ID)
+		return nil, refusal.New(wire.CodeConflict, "server %s has not joined the cluster yet", m.server.ID)
 	}
 	self := status.Nodes[own]
 	return append(slices.Delete(status.Nodes, own, own+1), self), nil
 }
 
 // errRotating refuses a second change at the same time.
-var errRotating = submit.Refuse(wire.CodeBusy, "another change of the keys is in progress: try again soon")
+var errRotating = refusal.New(wire.CodeBusy, "another change of the keys is in progress: try again soon")
 
 // maxKeys is the limit of keys on a server.
 const maxKeys = 20
@@ -105,7 +105,7 @@ func (m *Manager) rotateKeyHere(ctx context.Context) error {
 		return err
 	}
 	if old := len(m.secrets.Keys.IDs()); old >= maxKeys {
-		return submit.Refuse(wire.CodeConflict, "there are %d old keys: delete those that no backup needs any more with windrow cluster secrets-key delete", old)
+		return refusal.New(wire.CodeConflict, "there are %d old keys: delete those that no backup needs any more with windrow cluster secrets-key delete", old)
 	}
 	created, before := keyring.New(), m.activeKey()
 	next := created.IDs()[0]
@@ -122,7 +122,7 @@ func (m *Manager) rotateKeyHere(ctx context.Context) error {
 
 // keyError says which server cannot change its keys.
 func keyError(of *wire.Node, what string, err error) error {
-	return submit.Refuse(wire.CodeConflict, "server %s cannot %s: %v", of.ID, what, err)
+	return refusal.New(wire.CodeConflict, "server %s cannot %s: %v", of.ID, what, err)
 }
 
 // activeKey returns the id of the key that encrypts, even if this server lacks it.
@@ -177,7 +177,7 @@ func (m *Manager) deleteKeyHere(ctx context.Context, id string) error {
 		}
 	}
 	if !found {
-		return submit.Refuse(wire.CodeNotFound, "no server has the key %s", id)
+		return refusal.New(wire.CodeNotFound, "no server has the key %s", id)
 	}
 	m.server.Log.Warn("deleted a key for secrets", "key", id)
 	return nil
@@ -189,10 +189,10 @@ func (m *Manager) deletableKey(ctx context.Context, id string) error {
 		return err
 	}
 	if id == m.activeKey() {
-		return submit.Refuse(wire.CodeConflict, "key %s encrypts new secrets: run windrow cluster secrets-key rotate first", id)
+		return refusal.New(wire.CodeConflict, "key %s encrypts new secrets: run windrow cluster secrets-key rotate first", id)
 	}
 	if used := m.secretsByKey(true)[id]; used > 0 {
-		return submit.Refuse(wire.CodeConflict,
+		return refusal.New(wire.CodeConflict,
 			"key %s still encrypts %d secrets: wait until the leader has encrypted them again. windrow cluster secrets-key list shows the progress", id, used)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/node/blobs"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
@@ -72,7 +73,7 @@ func (r *Router) forward(ctx context.Context, q *request, unreferenced []string)
 	}
 	workers := r.workersOf(q.Namespace)
 	if len(workers) == 0 {
-		return reply{}, submit.Refuse(wire.CodeConflict,
+		return reply{}, refusal.New(wire.CodeConflict,
 			"this request runs code of namespace %s, but no worker serves it: start one, or add it to --namespaces of this server", q.Namespace)
 	}
 	var failures []error
@@ -86,7 +87,7 @@ func (r *Router) forward(ctx context.Context, q *request, unreferenced []string)
 		}
 		failures = append(failures, fmt.Errorf("worker %s: %w", w.Worker, err))
 	}
-	return reply{}, submit.Refuse(wire.CodeBusy,
+	return reply{}, refusal.New(wire.CodeBusy,
 		"no worker of namespace %s could run the code (%v): try again later, and check that servers can reach the --raft-addr of workers",
 		q.Namespace, errors.Join(failures...))
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/store"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -79,5 +79,5 @@ func RefuseData(why string) error {
 	if why == "" {
 		return nil
 	}
-	return &submit.Error{Code: wire.CodeDiskFull, Detail: "nothing was stored: " + why}
+	return &refusal.Error{Code: wire.CodeDiskFull, Detail: "nothing was stored: " + why}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -41,7 +42,7 @@ func (s *Server) Propose(ctx context.Context, c command.Command) (command.Result
 
 // APIError converts an error of the cluster to one that the API knows.
 func APIError(err error) error {
-	var refusal *peer.Error
+	var remote *peer.Error
 	switch {
 	case err == nil:
 		return nil
@@ -50,10 +51,10 @@ func APIError(err error) error {
 	case errors.Is(err, cluster.ErrNotLeader), errors.Is(err, cluster.ErrClosed):
 		return fmt.Errorf("%w: %w", command.ErrNoLeader, err)
 	case errors.Is(err, cluster.ErrTooLarge):
-		return &submit.Error{Code: wire.CodeTooLarge,
+		return &refusal.Error{Code: wire.CodeTooLarge,
 			Detail: fmt.Sprintf("the request is too large: %v; the limit is %d KiB. Send less, or pass large values as blobs", err, queue.MaxProposal>>10)}
-	case errors.As(err, &refusal) && refusal.Code == "refused":
-		return &submit.Error{Code: wire.CodeConflict, Detail: "rejected by the cluster: " + refusal.Message}
+	case errors.As(err, &remote) && remote.Code == "refused":
+		return &refusal.Error{Code: wire.CodeConflict, Detail: "rejected by the cluster: " + remote.Message}
 	}
 	return err
 }
@@ -105,7 +106,7 @@ func leaderError(err error) error {
 	case ok && refused.Code == peer.CodeUnknownMethod, errors.Is(err, peer.ErrUnreachable): // it is starting or has stopped
 		return fmt.Errorf("%w: %w", command.ErrNoLeader, err)
 	case ok:
-		return &submit.Error{Code: refused.Code, Detail: refused.Message}
+		return &refusal.Error{Code: refused.Code, Detail: refused.Message}
 	}
 	return fmt.Errorf("%w: %w", command.ErrUnknownOutcome, err)
 }

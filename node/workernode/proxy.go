@@ -15,7 +15,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -73,7 +73,7 @@ func (p *Proxy) allowed(ctx context.Context) error {
 		return nil
 	}
 	if err := p.Servers.RefreshSoon(ctx); err != nil {
-		return &submit.Error{Code: wire.CodeNoLeader,
+		return &refusal.Error{Code: wire.CodeNoLeader,
 			Detail: "nothing was changed: this worker node does not know yet whether the cluster requires a token. Try again in a few seconds"}
 	}
 	if p.Servers.Guarded() {
@@ -82,7 +82,7 @@ func (p *Proxy) allowed(ctx context.Context) error {
 	p.warn.Do(func() {
 		p.Log.Error("the servers require no token, so this node forwards no requests: start the servers with --auth token, or this node with --insecure")
 	})
-	return &submit.Error{Code: wire.CodeBusy,
+	return &refusal.Error{Code: wire.CodeBusy,
 		Detail: "nothing was changed: this worker node is reachable from other machines, but its servers require no token. " +
 			"Start the servers with --auth token, or this node with --insecure to give everyone on the network full access"}
 }
@@ -111,7 +111,7 @@ func (p *Proxy) failed(w http.ResponseWriter, r *http.Request, err error) {
 		refuse(w, command.ErrUnknownOutcome)
 		return
 	}
-	refuse(w, &submit.Error{Code: wire.CodeNoLeader,
+	refuse(w, &refusal.Error{Code: wire.CodeNoLeader,
 		Detail: "nothing was changed: this worker node could not reach any server. Try again in a few seconds, or send the request to a server"})
 }
 

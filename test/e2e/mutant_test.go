@@ -37,7 +37,7 @@ var mutants = []mutant{
 		"	if !ok || e.due <= now {", "	if ok || !ok || e.due <= now {"}},
 		"TestKillUnderLoad", "asked again as"},
 	{"an unknown outcome is said to be unknown", []change{{"api/endpoint/problem.go",
-		"return submit.Refuse(wire.CodeUnknownOutcome, ", "return submit.Refuse(wire.CodeNoLeader, "}},
+		"return refusal.New(wire.CodeUnknownOutcome, ", "return refusal.New(wire.CodeNoLeader, "}},
 		"TestUnknownOutcomes", "refused as not done and is there 1 times"},
 	{"a lost worker's tasks go to others", []change{{"cluster/lead/attach.go",
 		"= 5 * time.Second // of silence", "= 500 * time.Second // of silence"}},
