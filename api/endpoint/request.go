@@ -47,6 +47,7 @@ type Request struct {
 	releases []func()
 	decoded  Body            // what Decode has read
 	fresh    bool            // Start has waited for the newest state
+	applied  int             // commands that have taken effect
 	running  context.Context // done when the server stops; carries the trace of the request
 	span     *tracing.Span   // nil if the request is not traced
 }
@@ -277,7 +278,27 @@ func (req *Request) Propose(cmd command.Command) (command.Result, uint64, error)
 	}
 	req.SetIndex(index)
 	req.MarkReplayed(r.Replayed)
+	if _, staged := cmd.(*command.Stage); r.Code == command.OK && !r.Replayed && !staged {
+		req.applied++
+	}
 	return r, index, Refused(&r)
+}
+
+// withProgress adds to an error how far the request has come. Most requests are one command, so they take effect
+// as a whole or not at all. Bulk requests take several, and can fail in between.
+func (req *Request) withProgress(err error) error {
+	if err == nil || req.applied == 0 {
+		return err
+	}
+	e := *asError(err)
+	switch e.Code {
+	case wire.CodeInternal:
+		return err
+	case wire.CodeNoLeader, wire.CodeBusy: // these codes promise that nothing has changed
+		e.Code = wire.CodeUnknownOutcome
+	}
+	e.Detail = fmt.Sprintf("the request stopped after %d of its changes had taken effect: %s", req.applied, strings.TrimPrefix(e.Detail, "nothing was changed: "))
+	return &e
 }
 
 // ProposeAll proposes commands one after another, and returns the last result. It stops

@@ -58,7 +58,7 @@ func (s *Service) Serve(e *Endpoint, query []string) fiber.Handler {
 			err = req.readPrecondition(e)
 		}
 		if err == nil {
-			err = e.Do(req)
+			err = req.withProgress(e.Do(req))
 		}
 		s.Audit.record(req, err)
 		if req.span != nil {

@@ -205,13 +205,14 @@ func (h *Handlers) deleteModule(req *endpoint.Request) error {
 	if err := checkVersionDeletion(h.backend.Versions(command.KindModule, d.Namespace, d.Name), version); err != nil {
 		return err
 	}
-	// A module in use cannot be deleted, and keeps its workflows and schedules.
-	if version == 0 && !h.moduleInUse(&d) {
-		if err := deleteDeclared(req, &d); err != nil {
+	deletion := &command.DeleteDocument{Kind: command.KindModule, Namespace: d.Namespace, Name: d.Name, Version: version}
+	if version == 0 {
+		deletion.Declared, err = declaredBy(&d)
+		if err != nil {
 			return err
 		}
 	}
-	if _, _, err := req.Propose(&command.DeleteDocument{Kind: command.KindModule, Namespace: d.Namespace, Name: d.Name, Version: version}); err != nil {
+	if _, _, err := req.Propose(deletion); err != nil {
 		return err
 	}
 	return req.SendNothing()
@@ -235,37 +236,20 @@ func checkVersionDeletion(versions []command.Document, version uint32) error {
 	return nil
 }
 
-// moduleInUse reports whether unfinished tasks use any version of a module.
-func (h *Handlers) moduleInUse(d *command.Document) bool {
-	return slices.ContainsFunc(h.backend.Versions(command.KindModule, d.Namespace, d.Name), func(v command.Document) bool { return v.Live > 0 })
-}
-
-// deleteDeclared deletes the schedules and workflows that a module has declared.
-func deleteDeclared(req *endpoint.Request, d *command.Document) error {
+// declaredBy returns the workflows and schedules in the manifest of a module.
+func declaredBy(d *command.Document) (*command.Declared, error) {
 	m, err := submit.ReadModule(d)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for _, x := range m.Schedules {
-		if err := deleteIfThere(req, command.KindSchedule, x.Name); err != nil {
-			return err
-		}
+	declared := &command.Declared{Version: d.Version}
+	for _, w := range m.Workflows {
+		declared.Workflows = append(declared.Workflows, w.Name)
 	}
-	for _, x := range m.Workflows {
-		if err := deleteIfThere(req, command.KindWorkflow, x.Name); err != nil {
-			return err
-		}
+	for _, s := range m.Schedules {
+		declared.Schedules = append(declared.Schedules, s.Name)
 	}
-	return nil
-}
-
-// deleteIfThere deletes a document that somebody else may have deleted before.
-func deleteIfThere(req *endpoint.Request, kind, name string) error {
-	_, _, err := req.Propose(&command.DeleteDocument{Kind: kind, Namespace: req.Namespace, Name: name})
-	if e, ok := errors.AsType[*refusal.Error](err); ok && e.Code == wire.CodeNotFound {
-		return nil
-	}
-	return err
+	return declared, nil
 }
 
 func (h *Handlers) stopModule(req *endpoint.Request) error   { return h.controlModule(req, true) }

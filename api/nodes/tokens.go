@@ -270,18 +270,14 @@ func (h *Handlers) rotateToken(req *endpoint.Request) error {
 	if err != nil {
 		return endpoint.FieldError("token", err.Error())
 	}
-	replayed, err := req.Done()
+	put := PutToken(token.Sum())
+	put.Idem = req.Idempotency
+	r, _, err := req.Propose(put)
 	if err != nil {
 		return err
 	}
-	if !replayed {
-		if _, _, err := req.Propose(PutToken(token.Sum())); err != nil {
-			return err
-		}
-		if h.tokenRotated != nil {
-			h.tokenRotated(ask.Token)
-		}
-		req.SaveKey()
+	if !r.Replayed && h.tokenRotated != nil {
+		h.tokenRotated(ask.Token)
 	}
 	return req.SendNothing()
 }

@@ -77,48 +77,33 @@ func (h *Handlers) resumeSchedule(req *endpoint.Request) error {
 	return h.controlSchedule(req, false)
 }
 
-// controlSchedule pauses or resumes a schedule. A resumed schedule continues
-// with the next tick. If its policy catches up on missed ticks, it continues
-// with the first tick of the pause.
 func (h *Handlers) controlSchedule(req *endpoint.Request, pause bool) error {
-	if err := h.Control(req, &command.ControlSchedule{Namespace: req.Namespace, Name: req.Name, Pause: pause, Idem: req.Idempotency}); err != nil {
+	_, err := req.Update(command.KindSchedule, func() (command.Command, error) {
+		v, err := h.localSchedule(req.Namespace, req.Name)
+		if err != nil {
+			return nil, err
+		}
+		cmd := Control(&v, pause)
+		cmd.Idem = req.Idempotency
+		return cmd, nil
+	})
+	if err != nil {
 		return err
 	}
 	return h.sendSchedule(req, http.StatusOK, req.Namespace, req.Name)
 }
 
-// Control carries it out; again where a tick came meanwhile.
-func (h *Handlers) Control(req *endpoint.Request, cmd *command.ControlSchedule) error {
-	for try := range endpoint.ChangeTries {
-		if err := req.Refresh(try); err != nil {
-			return err
-		}
-		v, err := h.localSchedule(cmd.Namespace, cmd.Name)
-		if err != nil {
-			return err
-		}
-		cmd.Keep = len(v.NextTickRun) > 0 // the task has chosen the next tick
-		if rule, d, ok := submit.RuleOf(&v); ok && !cmd.Pause {
-			cmd.Keep, _, _ = d.Policy()
-			d.Catchup = d.Catchup && !cmd.Keep
-			cmd.Next = d.First(rule, time.Now().UnixNano(), v.LastTick)
-		}
-		r, index, err := h.backend.Propose(req.Context, cmd)
-		if err != nil {
-			return err
-		}
-		req.SetIndex(index)
-		req.CatchUp(index)
-		if r.Code == command.CodeConflict {
-			continue
-		}
-		if err := endpoint.Refused(&r); err != nil {
-			return err
-		}
-		req.MarkReplayed(r.Replayed)
-		return nil
+// Control returns the command that pauses or resumes a schedule. A resumed schedule continues with the next tick.
+// If its policy catches up on missed ticks, it continues with the first tick of the pause.
+func Control(v *workflow.ScheduleView, pause bool) *command.ControlSchedule {
+	cmd := &command.ControlSchedule{Namespace: v.Namespace, Name: v.Name, Pause: pause}
+	cmd.Keep = len(v.NextTickRun) > 0 // the task has chosen the next tick
+	if rule, d, ok := submit.RuleOf(v); ok && !pause {
+		cmd.Keep, _, _ = d.Policy()
+		d.Catchup = d.Catchup && !cmd.Keep
+		cmd.Next = d.First(rule, time.Now().UnixNano(), v.LastTick)
 	}
-	return refusal.New(wire.CodeConflict, "schedule %q was changed by other requests at the same time: try again", cmd.Name)
+	return cmd
 }
 
 // triggerSchedule starts a run immediately.

@@ -61,8 +61,9 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 		return err
 	}
 	id := backfillID(req.Namespace, req.Idempotency)
+	var displaced []string
 	if _, repeated := h.backend.Document(command.KindBackfill, "", id.String(), 0); !repeated {
-		if err := h.admitBackfill(req, b); err != nil {
+		if displaced, err = h.admitBackfill(b); err != nil {
 			return err
 		}
 	}
@@ -72,6 +73,7 @@ func (h *Handlers) startBackfill(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	h.deleteBackfills(req, displaced)
 	req.CatchUp(index)
 	req.MarkReplayed(r.Replayed)
 	return h.sendBackfill(req, http.StatusAccepted, req.Namespace, id)
@@ -282,50 +284,26 @@ func (h *Handlers) sendBackfill(req *endpoint.Request, status int, namespace str
 // controlBackfill pauses, resumes or cancels a backfill. The document controls
 // the runs that have not started. The run queues control the others.
 func (h *Handlers) controlBackfill(req *endpoint.Request, do command.RunAction) error {
-	namespace, id := req.Namespace, req.ID
-	for try := range endpoint.ChangeTries {
-		if err := req.Refresh(try); err != nil {
-			return err
-		}
-		b, version, err := h.localBackfill(namespace, id)
+	_, err := req.Update(command.KindBackfill, func() (command.Command, error) {
+		b, version, err := h.localBackfill(req.Namespace, req.ID)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if b.Cancelled {
-			return refusal.New(wire.CodeAlreadyEnded, "backfill %s is already cancelled", id)
+		if _, repeated := req.Earlier(); b.Cancelled && !repeated {
+			return nil, refusal.New(wire.CodeAlreadyEnded, "backfill %s is already cancelled", req.ID)
 		}
-		b.Paused, b.Cancelled = do == command.ActionPause, do == command.ActionCancel
+		b.Paused = do == command.ActionPause
+		b.Cancelled = do == command.ActionCancel
 		body, err := json.Marshal(&b)
-		if err != nil {
-			return err
-		}
-		r, _, err := h.backend.Propose(req.Context,
-			&command.PutDocument{Kind: command.KindBackfill, Name: id.String(), Body: body, IfVersion: version, Idem: req.Idempotency})
-		if err != nil {
-			return err
-		}
-		if r.Code == command.CodeConflict {
-			continue // the leader has started more of its runs
-		}
-		if err := endpoint.Refused(&r); err != nil {
-			return err
-		}
-		return h.controlBackfillRuns(req, namespace, id, &b, do)
-	}
-	return refusal.New(wire.CodeConflict, "backfill %s was changed by other requests at the same time: try again", id)
-}
-
-func (h *Handlers) controlBackfillRuns(req *endpoint.Request, namespace string, id queue.ID, b *calendar.Backfill, do command.RunAction) error {
-	r, index, err := h.backend.Propose(req.Context, &command.ControlWorkflowRuns{Namespace: namespace, Workflow: b.Workflow, Backfill: id.String(), Action: do})
+		return &command.ControlWorkflowRuns{
+			Namespace: req.Namespace, Workflow: b.Workflow, Backfill: req.ID.String(), Action: do, Idem: req.Idempotency,
+			Document: &command.PutDocument{Kind: command.KindBackfill, Name: req.ID.String(), Body: body, IfVersion: version},
+		}, err
+	})
 	if err != nil {
 		return err
 	}
-	if err := endpoint.Refused(&r); err != nil && r.Code != command.CodeNotFound { // without runs there is nothing to control
-		return err
-	}
-	req.SetIndex(index)
-	req.CatchUp(index)
-	return h.sendBackfill(req, http.StatusOK, namespace, id)
+	return h.sendBackfill(req, http.StatusOK, req.Namespace, req.ID)
 }
 
 func (h *Handlers) pauseBackfill(req *endpoint.Request) error {

@@ -20,22 +20,21 @@ const (
 	maxBackfillBytes = 4 << 20 // of their parameters and labels
 )
 
-// admitBackfill refuses a backfill whose runs could not start, and makes room for its document.
-func (h *Handlers) admitBackfill(req *endpoint.Request, b *calendar.Backfill) error {
+// admitBackfill refuses a backfill whose runs could not start. It returns the old ones that must make room for it.
+func (h *Handlers) admitBackfill(b *calendar.Backfill) (displaced []string, err error) {
 	if d, ok := h.backend.Document(command.KindNamespace, "", b.Namespace, 0); ok && d.Attributes.Paused {
-		return refusal.New(wire.CodeNamespaceStopped, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s",
+		return nil, refusal.New(wire.CodeNamespaceStopped, "namespace %q is stopped and accepts no new work: resume it with: windrow namespace resume %[1]s",
 			b.Namespace)
 	}
 	if int64(b.Ticks)*queue.CountedMeta(b.Meta) > queue.MaxOpenMeta/2 {
-		return refusal.New(wire.CodeTooLarge, "the parameters of %d runs have more than %d MiB in total: "+
+		return nil, refusal.New(wire.CodeTooLarge, "the parameters of %d runs have more than %d MiB in total: "+
 			"split the time into several backfills, or pass references to large data", b.Ticks, queue.MaxOpenMeta/2>>20)
 	}
-	return h.deleteOldest(req, b)
+	return h.displacedBy(b)
 }
 
-// deleteOldest deletes the oldest finished backfills of a namespace until a new one fits.
-// If it cannot fit, nothing is deleted.
-func (h *Handlers) deleteOldest(req *endpoint.Request, b *calendar.Backfill) error {
+// displacedBy returns the oldest finished backfills of a namespace, as many as must go for a new one to fit.
+func (h *Handlers) displacedBy(b *calendar.Backfill) ([]string, error) {
 	all, ids := h.backfills(b.Namespace)
 	count, bytes := len(all)+1, len(b.Meta)
 	for i := range all {
@@ -43,11 +42,11 @@ func (h *Handlers) deleteOldest(req *endpoint.Request, b *calendar.Backfill) err
 	}
 	fits := func() bool { return count <= maxBackfills && bytes <= maxBackfillBytes }
 	if fits() {
-		return nil
+		return nil, nil
 	}
 	runs, err := h.backend.CountBackfillRuns(b.Namespace, all[len(all)-1].CreatedAt.Add(-clockSlack).UnixNano())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var finished []string
 	for i, id := range slices.Backward(ids) {
@@ -57,18 +56,18 @@ func (h *Handlers) deleteOldest(req *endpoint.Request, b *calendar.Backfill) err
 		finished = append(finished, id)
 		count, bytes = count-1, bytes-len(all[i].Meta)
 		if fits() {
-			return h.deleteBackfills(req, finished)
+			return finished, nil
 		}
 	}
-	return refusal.New(wire.CodeConflict, "too many backfills are running: the limit is %d per namespace, with %d MiB of parameters. "+
+	return nil, refusal.New(wire.CodeConflict, "too many backfills are running: the limit is %d per namespace, with %d MiB of parameters. "+
 		"Cancel some, or wait until they end", maxBackfills, maxBackfillBytes>>20)
 }
 
-func (h *Handlers) deleteBackfills(req *endpoint.Request, ids []string) error {
+// deleteBackfills deletes displaced backfills. If that fails, the next new one displaces them again.
+func (h *Handlers) deleteBackfills(req *endpoint.Request, ids []string) {
 	for _, id := range ids {
 		if _, _, err := h.backend.Propose(req.Context, &command.DeleteDocument{Kind: command.KindBackfill, Name: id}); err != nil {
-			return err
+			return
 		}
 	}
-	return nil
 }

@@ -108,21 +108,20 @@ func (h *Handlers) resumeWorkflow(req *endpoint.Request) error {
 	return h.controlWorkflow(req, command.ActionResume)
 }
 
-// controlWorkflow pauses or resumes the start of new runs of a workflow.
+// controlWorkflow pauses or resumes the start of new runs of a workflow, and its schedule.
 func (h *Handlers) controlWorkflow(req *endpoint.Request, do command.RunAction) error {
-	if _, err := h.submitter.FindWorkflow(req.Namespace, req.Name, 0); err != nil {
-		return err
-	}
-	if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) &&
-		v.Paused != (do == command.ActionPause) {
-		if err := h.schedules.Control(req, &command.ControlSchedule{Namespace: req.Namespace, Name: req.Name, Pause: do == command.ActionPause}); err != nil {
-			return err
+	_, err := req.Update(command.KindWorkflow, func() (command.Command, error) {
+		if _, err := h.submitter.FindWorkflow(req.Namespace, req.Name, 0); err != nil {
+			return nil, err
 		}
-	}
-	_, index, err := req.Propose(&command.ControlWorkflowRuns{Namespace: req.Namespace, Workflow: req.Name, Action: do, Idem: req.Idempotency})
+		cmd := &command.ControlWorkflowRuns{Namespace: req.Namespace, Workflow: req.Name, Action: do, Idem: req.Idempotency}
+		if v, ok := h.backend.Schedule(workflow.ScheduleName{Namespace: req.Namespace, Name: req.Name}); ok && submit.BelongsToWorkflow(&v) {
+			cmd.Schedule = schedules.Control(&v, do == command.ActionPause)
+		}
+		return cmd, nil
+	})
 	if err != nil {
 		return err
 	}
-	req.CatchUp(index)
 	return h.sendWorkflow(req, http.StatusOK, req.Namespace, req.Name, 0)
 }

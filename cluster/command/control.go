@@ -57,6 +57,14 @@ type DeleteDocument struct {
 	Namespace string
 	Name      string
 	Version   uint32 // 0 for all
+	// Declared is set for a module, to delete its workflows and schedules with it: all of them, or nothing.
+	Declared *Declared
+}
+
+// Declared names what the manifest of a module's version declares.
+type Declared struct {
+	Version              uint32 // the command is refused unless this is the newest one
+	Workflows, Schedules []string
 }
 
 // Purge revokes all tasks that wait in a queue now.

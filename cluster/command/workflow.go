@@ -128,6 +128,10 @@ type ControlWorkflowRuns struct {
 	Backfill  string
 	Action    RunAction
 	Idem      *Idempotency
+	// Schedule or Document applies the same action to what creates the runs: the workflow's schedule, or the
+	// backfill's document. At most one is set. If it is refused, nothing changes.
+	Schedule *ControlSchedule
+	Document *PutDocument
 }
 
 // RecordAssetEvent records an event of an asset.

@@ -194,6 +194,9 @@ func (dc *documents) deleteDocument(c *command.DeleteDocument) command.Result {
 	if refused := dc.inUse(e, c.Version); refused != nil {
 		return *refused
 	}
+	if refused := dc.deleteDeclared(e, c.Declared); refused != nil {
+		return *refused
+	}
 	for _, d := range dc.catalog.Delete(k, c.Version) {
 		dc.queues.forgetTaskLimits(d)
 		dc.entry.Delete(keys.Document(d))

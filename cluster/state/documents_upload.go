@@ -81,6 +81,31 @@ func (dc *documents) withStaged(c *command.PutModule) (*command.PutModule, *comm
 	return &whole, nil
 }
 
+// deleteDeclared deletes the workflows and schedules of a module, unless one of them is in use. Somebody may have
+// deleted some of them before.
+func (dc *documents) deleteDeclared(module *catalog.Entry, declared *command.Declared) *command.Result {
+	if declared == nil || module.Kind != command.KindModule {
+		return nil
+	}
+	if module.Newest().Version != declared.Version {
+		return command.Refuse(command.CodeConflict, "module_changed", module.Name)
+	}
+	for _, name := range declared.Workflows {
+		if e := dc.catalog.Get(documentName(command.KindWorkflow, module.Namespace, name)); e != nil {
+			if refused := dc.inUse(e, 0); refused != nil {
+				return refused
+			}
+		}
+	}
+	for _, name := range declared.Schedules {
+		dc.deleteDocument(&command.DeleteDocument{Kind: command.KindSchedule, Namespace: module.Namespace, Name: name})
+	}
+	for _, name := range declared.Workflows {
+		dc.deleteDocument(&command.DeleteDocument{Kind: command.KindWorkflow, Namespace: module.Namespace, Name: name})
+	}
+	return nil
+}
+
 // positionKept is the time in nanoseconds for which a removed workflow or schedule keeps its position.
 const positionKept = int64(30 * 24 * 3600e9)
 

@@ -171,3 +171,20 @@ func (dc *documents) countNodes(namespace string, p *plan, by int) {
 	dc.runTable.planNodes += by * p.size()
 	dc.quotas.Add(namespace, quota.Amounts{Nodes: int64(by * p.size()), GraphBytes: int64(by) * p.bytes})
 }
+
+// controlWorkflow pauses, resumes or cancels runs together with the schedule or the backfill that creates them.
+func (dc *documents) controlWorkflow(c *command.ControlWorkflowRuns) command.Result {
+	var source command.Result
+	switch {
+	case c.Schedule != nil:
+		source = dc.schedules.controlSchedule(c.Schedule)
+	case c.Document != nil:
+		source = dc.putDocument(c.Document)
+	default:
+		return dc.workflows.controlWorkflowRuns(c)
+	}
+	if source.Code == command.OK {
+		dc.workflows.controlWorkflowRuns(c) // it refuses only if there are no runs to control
+	}
+	return source
+}

@@ -285,8 +285,14 @@ func (w *goldenWriter) backfill() {
 		w.do(&command.StartRun{Namespace: storySpace, Workflow: "flow", ID: w.id(), Meta: []byte("{}"), Backfill: "past", BackfillRuns: 1})
 	}
 	for _, do := range []command.RunAction{command.ActionPause, command.ActionResume, command.ActionCancel} {
-		w.do(&command.ControlWorkflowRuns{Namespace: storySpace, Workflow: "flow", Backfill: "past", Action: do, Idem: w.idem(string('0' + rune(do)))})
+		w.do(&command.ControlWorkflowRuns{Namespace: storySpace, Workflow: "flow", Backfill: "past", Action: do, Idem: w.idem(string('0' + rune(do))),
+			Document: &command.PutDocument{Kind: command.KindBackfill, Name: "past", Body: []byte("{}")}})
 	}
+	w.do(scheduleOf(storySpace, "flow"), &command.ControlWorkflowRuns{Namespace: storySpace, Workflow: "flow", Action: command.ActionResume,
+		Schedule: &command.ControlSchedule{Namespace: storySpace, Name: "flow"}})
+	w.do(&command.PutDocument{Kind: command.KindModule, Namespace: storySpace, Name: "declares", Digest: "sha256:09", Body: []byte("{}")},
+		&command.DeleteDocument{Kind: command.KindModule, Namespace: storySpace, Name: "declares",
+			Declared: &command.Declared{Version: 1, Workflows: []string{"gone"}, Schedules: []string{"flow"}}})
 }
 
 // quotaWait lets a node wait for the quota for tasks, until it is raised.

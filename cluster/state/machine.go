@@ -250,7 +250,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.SizeBlobs:
 		return m.blobs.SetSizes(c)
 	case *command.ControlWorkflowRuns:
-		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.workflows.controlWorkflowRuns(c) })
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.documents.controlWorkflow(c) })
 	case *command.Fire:
 		return m.schedules.fire(c)
 	case *command.RequestNextTick:

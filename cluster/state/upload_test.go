@@ -269,3 +269,18 @@ func TestPutModule_rollbackKeepsPositionsAndPauses(t *testing.T) {
 		t.Errorf("a schedule that a person has deleted keeps its position: %+v", v)
 	}
 }
+
+func TestDeleteModule_takesAllThatItDeclaresOrNothing(t *testing.T) {
+	r := newRig(t)
+	version := r.do(uploadOf("sha256:02", 1, queue.ID{9})).Results[0].Version
+	deleteAt := func(version uint32) command.Code {
+		declared := &command.Declared{Version: version, Workflows: []string{"flow", "gone"}, Schedules: []string{"tick", "nightly"}}
+		return r.entry(&command.DeleteDocument{Kind: command.KindModule, Namespace: "default", Name: "mod", Declared: declared}).Results[0].Code
+	}
+	if code := deleteAt(version - 1); code != command.CodeConflict || len(r.m.Schedules("default")) != 2 {
+		t.Errorf("with an outdated manifest: %q, and the schedules %v", code, r.m.Schedules("default"))
+	}
+	if code := deleteAt(version); code != command.OK || len(r.m.Schedules("default"))+len(r.m.DocumentsOfKind(command.KindWorkflow)) != 0 {
+		t.Errorf("%q, and the schedules %v", code, r.m.Schedules("default"))
+	}
+}
