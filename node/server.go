@@ -38,7 +38,7 @@ func (n *Node) openReplica(context.Context) (err error) {
 			Dir: n.folder.Path("state"), Logger: n.log, Failed: n.fail,
 			LowBytes: n.cfg.MinFreeBytes, LowPercent: n.cfg.MinFreePercent, MemTable: n.parts.MemTable, Reserve: n.parts.Reserve,
 		},
-		Observers: n.observers(), Panicked: n.metrics.Panicked,
+		Observers: n.observers(), Panicked: n.metrics.Panicked, Restored: func() { n.leader.Restart() },
 		Loaded: n.loaded, Isolated: n.folder.Path("isolated"), Program: n.cfg.Release,
 	})
 	if err != nil {

@@ -237,6 +237,7 @@ const (
 	WaitsForQueue     = "paused queue"
 	WaitsForNamespace = "stopped namespace"
 	WaitsForModule    = "stopped module"
+	WaitsForCluster   = "paused cluster" // after a restore
 )
 
 // ApprovalView is a workflow's node that waits for an answer.

@@ -58,7 +58,8 @@ func (s *BackupService) UploadBlob(ctx context.Context, digest string, content i
 }
 
 // Restore replaces all data of the cluster by a backup whose blobs are
-// uploaded. The tokens of the backup are valid afterwards.
+// uploaded. The tokens of the backup are valid afterwards, and the cluster is paused until
+// [ClusterService.Resume].
 //
 // If the outcome is unknown, Restore returns an [UnreachableError] instead of retrying, because a
 // second restore would delete the work that the cluster has accepted since the first.

@@ -31,6 +31,13 @@ func (s *ClusterService) RemoveNode(ctx context.Context, id string) error {
 	return s.client.remove(ctx, "/cluster/nodes/"+escape(id))
 }
 
+// Resume lets a restored cluster run its tasks, schedules, webhooks and scheduled backups. Whatever was
+// stopped or paused by itself stays so. It does nothing to a cluster that is not paused.
+func (s *ClusterService) Resume(ctx context.Context) error {
+	_, err := s.client.do(ctx, &request{method: http.MethodPost, path: "/cluster/resume"}, nil)
+	return err
+}
+
 // TransferLeader makes another node the leader. If to is empty, the current
 // leader selects one.
 func (s *ClusterService) TransferLeader(ctx context.Context, to string) error {

@@ -109,3 +109,13 @@ func (h *Handlers) restore(req *endpoint.Request) error {
 	}
 	return req.SendNothing()
 }
+
+// resume ends the pause after a restore, if there is one.
+func resume(req *endpoint.Request) error {
+	r, index, err := req.Propose(&command.DeleteDocument{Kind: command.KindPause})
+	if err != nil && r.Code != command.CodeNotFound {
+		return err
+	}
+	req.CatchUp(index)
+	return req.SendNothing()
+}

@@ -27,11 +27,16 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Writes, Body: endpoint.Raw(wire.TypeBinary),
 			Replies: endpoint.Replies(204, "A majority of servers has stored it.", nil), Codes: []string{wire.CodeDigestMismatch}},
 		{Method: "POST", Path: "/v1/restore", Do: h.restore, Tag: "cluster", Needs: auth.Cluster, Summary: "Restore a backup",
-			About: "Replaces all data of the cluster. With `replace`, it keeps its tokens and its audit log. " +
+			About: "Replaces all data of the cluster, and pauses it until `POST /v1/cluster/resume`. With `replace`, it keeps its tokens and its audit log. " +
 				"Use `windrow cluster restore`, which uploads the blobs first.",
 			Traits:  endpoint.Writes | endpoint.Idempotent,
 			Body:    endpoint.Of[wire.Restore]().WithExample(endpoint.Object{"backup": example, "state": []string{"sha256:" + exampleDigest}}),
 			Replies: endpoint.Replies(204, "Restored.", nil), Codes: []string{wire.CodeConflict, wire.CodeNotFound, wire.CodeNoSecretsKey}},
+		{Method: "POST", Path: "/v1/cluster/resume", Do: resume, Tag: "cluster", Needs: auth.Cluster, Summary: "Resume a restored cluster",
+			About: "After a restore, no task, schedule, webhook or scheduled backup runs until this request. " +
+				"Whatever was stopped or paused by itself stays so.",
+			Traits:  endpoint.Writes,
+			Replies: endpoint.Replies(204, "The cluster is running.", nil)},
 	}
 }
 

@@ -41,6 +41,8 @@ type StateReader interface {
 	Status(ctx context.Context) (wire.Cluster, error)
 	Workers() []queue.WorkerView
 	LostWorkers() []queue.WorkerView
+	// Paused reports whether the cluster waits to be resumed after a restore.
+	Paused() bool
 	// LowDisk returns why the node refuses new work for lack of disk space, or nothing.
 	LowDisk() string
 	Schedules(namespace string) []workflow.ScheduleView

@@ -28,6 +28,9 @@ func (r *report) add(severity, about, name, format string, args ...any) {
 // first.
 func (h *Handlers) problems(req *endpoint.Request) []wire.SystemProblem {
 	r, namespace := report{}, req.Namespace
+	if h.backend.Paused() {
+		r.add(severe, "node", "", "The cluster is paused after a restore, so nothing runs. Resume it with: windrow cluster resume")
+	}
 	h.checkServers(req.Context, &r)
 	h.checkWorkers(req, &r)
 	for _, w := range h.backend.Waits(namespace) {

@@ -41,6 +41,8 @@ func waitGroupOf(v *queue.WaitView) wire.WaitGroup {
 		g.Text = fmt.Sprintf("%s %s because module %s is stopped.", tasks, verb, v.Name)
 	case queue.WaitsForNamespace:
 		g.Text = fmt.Sprintf("%s%s %s because the namespace is stopped.", tasks, in, verb)
+	case queue.WaitsForCluster:
+		g.Text = fmt.Sprintf("%s%s %s because the cluster is paused after a restore.", tasks, in, verb)
 	case queue.WaitsForQueue:
 		g.Text = fmt.Sprintf("%s %s because queue %s is paused.", tasks, verb, v.Queue)
 	case queue.WaitsForWorker:

@@ -23,6 +23,7 @@ const (
 
 	KindNamespace  = "namespace"   // named by the namespace, without a namespace itself; Paused stops it
 	KindModuleStop = "module_stop" // named by the module; Paused stops the module
+	KindPause      = "pause"       // the only document has no name; a restore adds it, and no work starts until it is deleted
 
 	KindSecretsKey = "secrets_key" // the only document names the key that encrypts secrets; see SecretsKeyName
 	KindRecordKey  = "record_key"  // a Secret with the key that encrypts the records of a namespace's functions

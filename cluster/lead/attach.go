@@ -44,6 +44,9 @@ func (t *term) attach(ctx context.Context, h *workerproto.Hello) (*conn, error) 
 	}
 	c.attached.Concurrency = now.Limit
 	out, kills := t.cfg.Machine.Outstanding(v.Session)
+	if t.paused { // the assignments are those in a backup
+		out = nil
+	}
 	c.fill(out, kills, h.Held)
 	return c, nil
 }

@@ -28,6 +28,8 @@ type Machine interface {
 	Due() (due int64, ok bool)
 	// Version returns the version of the state machine that all servers support.
 	Version() uint32
+	// Paused reports whether the cluster waits to be resumed after a restore.
+	Paused() bool
 	// Task returns an unfinished task.
 	Task(id queue.ID) (queue.View, bool)
 	// Deciding lists the tasks that wait for a decision.
@@ -121,6 +123,9 @@ func (l *Leader) Run(ctx context.Context, number uint64) error {
 	t := newTerm(ctx, &l.cfg, number)
 	t.stop = cancel
 	l.term.Store(t)
+	if t.paused != l.cfg.Machine.Paused() { // it has changed before Restart could reach this term
+		cancel()
+	}
 	t.run()
 	l.term.Store(nil)
 	t.close()
@@ -132,6 +137,9 @@ func (l *Leader) Run(ctx context.Context, number uint64) error {
 func (l *Leader) Applied(e *state.Effects) {
 	if t := l.term.Load(); t != nil {
 		t.applied(e)
+	}
+	if e.Resumed {
+		l.Restart()
 	}
 }
 

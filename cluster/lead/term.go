@@ -16,6 +16,8 @@ import (
 // term is the work of one term of leadership. Its state is lost at the end: the next
 // leader reads the state machine and hears from the workers.
 type term struct {
+	paused bool // the cluster is paused, so the term starts no work; resuming restarts it
+
 	cfg      *Config
 	log      *slog.Logger
 	ctx      context.Context // ends with the term
@@ -43,7 +45,8 @@ func newTerm(ctx context.Context, cfg *Config, number uint64) *term {
 		sessions: map[queue.Fence]*session{}, attaching: map[string]bool{},
 		begun: map[queue.ID]workerproto.Begun{}, unknown: true,
 	}
-	if cfg.Services != nil {
+	t.paused = cfg.Machine.Paused()
+	if cfg.Services != nil && !t.paused {
 		t.services = cfg.Services(log)
 	}
 	return t

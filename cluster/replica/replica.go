@@ -35,6 +35,8 @@ type Options struct {
 	// anybody reads it. This happens at start and after the state of another
 	// node was installed.
 	Loaded func(index uint64, m *state.Machine)
+	// Restored is called when a snapshot has replaced the state. It must not block, and may be nil.
+	Restored func()
 	// Values stores values that are too large to be inline.
 	Values Values
 	// ItemTasks returns the tasks of a map's items from its decision state, whose format belongs to the leader.
@@ -192,6 +194,9 @@ func (r *Replica) Restore(snapshot io.Reader) error {
 		return err
 	}
 	r.now.Store(g)
+	if r.opt.Restored != nil {
+		r.opt.Restored()
+	}
 	r.waiters.all()
 	return nil
 }

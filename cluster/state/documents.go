@@ -212,6 +212,8 @@ func (dc *documents) deleteDocument(c *command.DeleteDocument) command.Result {
 		dc.applyNamespace(c.Name, nil)
 	case command.KindModuleStop:
 		dc.applyModuleStop(c.Namespace, c.Name)
+	case command.KindPause:
+		dc.effects.Resumed = true
 	case command.KindPool:
 		dc.queues.limits.Forget(limit.Name{Kind: limit.Pool, Namespace: c.Namespace, Name: c.Name})
 	}

@@ -94,7 +94,7 @@ func (w *goldenWriter) documents() {
 	for _, kind := range []string{command.KindModule, command.KindQueue, command.KindPool, command.KindToken, command.KindRoutes, command.KindWorker,
 		command.KindAsset,
 		command.KindBackfill, command.KindNamespace, command.KindModuleStop, command.KindVariable, command.KindSecret, command.KindConnection,
-		command.KindSecretsKey, command.KindRecordKey} {
+		command.KindSecretsKey, command.KindRecordKey, command.KindPause} {
 		d := &command.PutDocument{Kind: kind, Namespace: storySpace, Name: "short", Digest: "sha256:09", Body: []byte("{}")}
 		if kind == command.KindBackfill {
 			d.Attributes.Owner, d.IfVersion = storySpace, command.NoVersion

@@ -75,6 +75,7 @@ type Effects struct {
 	Transitions  []entry.Transition
 	Decide       bool // a task waits for a decision
 	Backfill     bool // a backfill was created or changed
+	Resumed      bool // the pause after a restore has ended
 	// Schedules lists the schedules that were created, changed or deleted.
 	Schedules []workflow.ScheduleName
 }

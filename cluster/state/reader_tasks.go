@@ -381,6 +381,8 @@ func parkedView(l *limit.Limiter, first *match.Item, count int) queue.WaitView {
 // closedBy returns the reason why the ready tasks of a queue do not start.
 func (rd *taskReader) closedBy(l *match.ReadyQueue) string {
 	switch {
+	case rd.clusterPaused():
+		return queue.WaitsForCluster
 	case rd.quotas.Of(l.Namespace.Name).Stopped:
 		return queue.WaitsForNamespace
 	case l.Paused:
@@ -449,6 +451,9 @@ func (rd *taskReader) DeadOfRun(run queue.ID) (ids []queue.ID) {
 func (rd *taskReader) Deciding() []queue.View {
 	rd.mu.RLock()
 	defer rd.mu.RUnlock()
+	if rd.clusterPaused() {
+		return nil
+	}
 	var out []queue.View
 	for _, t := range rd.taskTable.deciding { // order: sorted below
 		if rd.quotas.Of(t.spec.Namespace).Stopped {

@@ -216,8 +216,12 @@ func (ss *sessions) unassign(t *task) {
 // pair assigns tasks to sessions until none match or the budget is spent. Package
 // match chooses the task and the session.
 func (ss *sessions) pair() {
+	paused := ss.clusterPaused()
 	for ss.entry.Budget > 0 {
 		ss.entry.Budget -= ss.queues.matching.WakeDue(ss.entry.Now, ss.entry.Budget)
+		if paused {
+			return
+		}
 		p := ss.queues.matching.Pair(ss.entry.Now, ss.isHeldByPause)
 		if p.Item == nil {
 			return

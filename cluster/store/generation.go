@@ -154,20 +154,39 @@ func (a *arena) copy(b []byte) []byte {
 	return out
 }
 
-// Overlay copies a snapshot, but replaces all keys with one of the prefixes by those that the store
-// has now. No prefix may begin with another one, and their values must be small.
-func Overlay(to io.Writer, snapshot io.Reader, s *Store, prefixes ...[]byte) error {
+// A Patch replaces all records of a snapshot whose keys have a prefix.
+type Patch struct {
+	prefix []byte
+	each   func(yield func(key, value []byte) bool) error // the new records, in the order of their keys
+}
+
+// Keep returns a patch with the records that the store has now. Their values must be small.
+func (s *Store) Keep(prefix []byte) Patch {
+	return Patch{prefix, func(yield func(key, value []byte) bool) error { return s.Scan(prefix, nil, false, yield) }}
+}
+
+// Only returns a patch with one record, whose key must have the prefix.
+func Only(prefix, key, value []byte) Patch {
+	return Patch{prefix, func(yield func(key, value []byte) bool) error {
+		yield(key, value)
+		return nil
+	}}
+}
+
+// Overlay copies a snapshot with patches, and returns the uncompressed size of the copy in bytes. No prefix may
+// begin with another one.
+func Overlay(to io.Writer, snapshot io.Reader, patches ...Patch) (size int64, err error) {
 	sw := newSnapshotWriter(to)
-	left := slices.SortedFunc(slices.Values(prefixes), bytes.Compare)
+	left := slices.SortedFunc(slices.Values(patches), func(a, b Patch) int { return bytes.Compare(a.prefix, b.prefix) })
 	begun := false
-	// insert writes what comes before a key of the snapshot: the head and the store's keys. nil is its end.
+	// insert writes what comes before a key of the snapshot: the head and the patches. nil is its end.
 	insert := func(h snapshotHead, key []byte) error {
 		if !begun {
 			sw.head(h)
 			begun = true
 		}
-		for ; len(left) > 0 && (key == nil || bytes.Compare(left[0], key) <= 0); left = left[1:] {
-			err := s.Scan(left[0], nil, false, func(k, v []byte) bool { return sw.pair(k, v) == nil })
+		for ; len(left) > 0 && (key == nil || bytes.Compare(left[0].prefix, key) <= 0); left = left[1:] {
+			err := left[0].each(func(k, v []byte) bool { return sw.pair(k, v) == nil })
 			if err := cmp.Or(err, sw.err); err != nil {
 				return err
 			}
@@ -175,7 +194,7 @@ func Overlay(to io.Writer, snapshot io.Reader, s *Store, prefixes ...[]byte) err
 		return nil
 	}
 	h, err := readSnapshot(snapshot, func(h snapshotHead, key, value []byte) error {
-		if err := insert(h, key); err != nil || slices.ContainsFunc(prefixes, func(p []byte) bool { return bytes.HasPrefix(key, p) }) {
+		if err := insert(h, key); err != nil || slices.ContainsFunc(patches, func(p Patch) bool { return bytes.HasPrefix(key, p.prefix) }) {
 			return err
 		}
 		return sw.pair(key, value)
@@ -183,8 +202,8 @@ func Overlay(to io.Writer, snapshot io.Reader, s *Store, prefixes ...[]byte) err
 	if err == nil {
 		err = insert(h, nil)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = sw.finish()
 	}
-	return sw.finish()
+	return sw.size, err
 }

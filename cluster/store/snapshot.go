@@ -11,18 +11,20 @@ import (
 	"hash"
 	"hash/crc32"
 	"io"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // A snapshot is a file with a magic line and frames. The first frame is the
 // head and the last one the end. The frames between them contain all keys and
 // values in key order.
 //
-//	frame  length u32, crc32c of the body u32 (both little-endian), body
+//	frame  length u32, crc32c of the body u32 (both little-endian), body compressed with zstd
 //	head   'h', index, term, time, version
 //	pairs  'p', then key length, key, value length, value, as often as fits
 //	end    'e', number of pairs, sha256 of all bytes before this frame
 const (
-	snapshotMagic = "windrow-snapshot 2\n"
+	snapshotMagic = "windrow-snapshot 3\n"
 	frameHead     = 'h'
 	framePairs    = 'p'
 	frameEnd      = 'e'
@@ -30,7 +32,7 @@ const (
 	// frameLimit is the largest size of a frame. It bounds the memory that a
 	// reader allocates. A frame ends after the pair with which it reaches its
 	// target size.
-	frameLimit = frameTarget + plainValue + 1<<16 + 64
+	frameLimit = frameTarget + plainValue + 1<<16 + 1<<10
 )
 
 // ErrSnapshot reports that a snapshot is damaged, incomplete or has another
@@ -101,13 +103,17 @@ func (s *Store) writePairs(ctx context.Context, sw *snapshotWriter, version uint
 type snapshotWriter struct {
 	w     *bufio.Writer
 	sum   hash.Hash
+	zstd *zstd.Encoder
 	body  []byte
+	packed []byte // the compressed body
+	size int64 // of all bodies before compression
 	pairs uint64
 	err   error
 }
 
 func newSnapshotWriter(w io.Writer) *snapshotWriter {
 	sw := &snapshotWriter{w: bufio.NewWriterSize(w, 64<<10), sum: sha256.New(), body: []byte{framePairs}}
+	sw.zstd, sw.err = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(frameTarget))
 	sw.write([]byte(snapshotMagic))
 	return sw
 }
@@ -121,11 +127,16 @@ func (sw *snapshotWriter) write(b []byte) {
 }
 
 func (sw *snapshotWriter) frame(body []byte) {
+	if sw.err != nil {
+		return
+	}
+	sw.size += int64(len(body))
+	sw.packed = sw.zstd.EncodeAll(body, sw.packed[:0])
 	var h [8]byte
-	binary.LittleEndian.PutUint32(h[:4], uint32(len(body)))
-	binary.LittleEndian.PutUint32(h[4:], crc32.Checksum(body, castagnoli))
+	binary.LittleEndian.PutUint32(h[:4], uint32(len(sw.packed)))
+	binary.LittleEndian.PutUint32(h[4:], crc32.Checksum(sw.packed, castagnoli))
 	sw.write(h[:])
-	sw.write(body)
+	sw.write(sw.packed)
 }
 
 func (sw *snapshotWriter) head(h snapshotHead) {
@@ -168,7 +179,12 @@ func (sw *snapshotWriter) finish() error {
 // value in order. The slices are valid only during the call. The data can be
 // trusted only after readSnapshot has returned nil.
 func readSnapshot(r io.Reader, pair func(h snapshotHead, key, value []byte) error) (snapshotHead, error) {
-	sr := &snapshotReader{r: bufio.NewReaderSize(r, 64<<10), sum: sha256.New(), pair: pair}
+	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(frameLimit))
+	if err != nil {
+		return snapshotHead{}, err
+	}
+	defer decoder.Close()
+	sr := &snapshotReader{r: bufio.NewReaderSize(r, 64<<10), zstd: decoder, sum: sha256.New(), pair: pair}
 	magic := make([]byte, len(snapshotMagic))
 	if _, err := io.ReadFull(sr.r, magic); err != nil || string(magic) != snapshotMagic {
 		return snapshotHead{}, fmt.Errorf("%w: it does not start with %q", ErrSnapshot, snapshotMagic)
@@ -189,7 +205,9 @@ type snapshotReader struct {
 	r     *bufio.Reader
 	sum   hash.Hash
 	pair  func(h snapshotHead, key, value []byte) error
+	zstd *zstd.Decoder
 	body  []byte
+	plain []byte // the decompressed body
 	last  []byte // the highest key so far
 	h     snapshotHead
 	begun bool
@@ -216,7 +234,12 @@ func (sr *snapshotReader) frame() error {
 	if crc32.Checksum(body, castagnoli) != binary.LittleEndian.Uint32(h[4:]) {
 		return fmt.Errorf("%w: a frame has a wrong checksum", ErrSnapshot)
 	}
-	if err := sr.take(body); err != nil {
+	plain, err := sr.zstd.DecodeAll(body, sr.plain[:0])
+	if err != nil || len(plain) == 0 {
+		return fmt.Errorf("%w: a frame cannot be decompressed", ErrSnapshot)
+	}
+	sr.plain = plain
+	if err := sr.take(plain); err != nil {
 		return err
 	}
 	sr.sum.Write(h[:])

@@ -93,6 +93,14 @@ func TestSnapshot_restoresElsewhere(t *testing.T) {
 	expect(t, r, "k00001", "")
 }
 
+func TestSnapshot_isCompressed(t *testing.T) {
+	s := mustOpen(t, small(t.TempDir()))
+	entry(s, 1, "a", strings.Repeat("windrow ", 4000))
+	if size := len(snapshotOf(t, s)); size > 1000 {
+		t.Errorf("32,000 repetitive bytes take %d", size)
+	}
+}
+
 func TestSnapshot_ofAnEmptyStore(t *testing.T) {
 	s := mustOpen(t, small(t.TempDir()))
 	dir := t.TempDir()
@@ -117,7 +125,7 @@ func TestOverlay_takesPrefixesFromTheStore(t *testing.T) {
 		{old, map[string]string{"a": "old", "b2": "new", "c": "old", "d1": "new"}},
 	} {
 		var mixed bytes.Buffer
-		if err := Overlay(&mixed, bytes.NewReader(x.snapshot), s, []byte("d"), []byte("b")); err != nil {
+		if _, err := Overlay(&mixed, bytes.NewReader(x.snapshot), Only([]byte("d"), []byte("d1"), []byte("new")), s.Keep([]byte("b"))); err != nil {
 			t.Fatal(err)
 		}
 		dir := t.TempDir()

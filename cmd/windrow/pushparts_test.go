@@ -152,6 +152,7 @@ func TestPush_sendsAndStoresEachPackageOnce(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "backup")
 		invoke(t, "", "cluster", "backup", file, "--server", server.URL()).Want(t, cli.ExitOK)
 		invoke(t, "", "cluster", "restore", file, "--server", restored.URL()).Want(t, cli.ExitOK)
+		invoke(t, "", "cluster", "resume", "--server", restored.URL()).Want(t, cli.ExitOK)
 		c, _ := clientOf(t, restored, "shop")
 		if _, err := c.Modules.Download(t.Context(), "other", 0, io.Discard); err != nil {
 			t.Error(err)

@@ -142,32 +142,34 @@ func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreWithin)
 	defer cancel()
 	s.server.Log.Warn("restoring a backup, which replaces all data of the cluster", "created", r.Backup.CreatedAt, "by", r.Backup.Node)
-	var edit func(io.Writer, io.Reader) error
-	if r.Replace {
-		edit = s.keepAccess
-	}
+	edit := func(to io.Writer, snapshot io.Reader) error { return s.prepareState(to, snapshot, r.Replace) }
 	snapshot := endpoint.JoinBlobs(ctx, s.server.Blobs.Open, r.State)
 	defer snapshot.Close()
 	err := s.server.Cluster().Restore(ctx, snapshot, edit)
 	if errors.Is(err, cluster.ErrBackup) || errors.Is(err, store.ErrSnapshot) {
-		return refusal.New(wire.CodeBadRequest, "the state of the backup is damaged: %v", err)
+		return refusal.New(wire.CodeBadRequest, "the state of the backup is damaged, or comes from an unreleased version: %v", err)
 	}
 	return server.APIError(err)
 }
 
-// keepAccess copies the state of a backup, with the tokens and the audit log that the cluster has now.
-// Otherwise, a restore would undo revocations and hide what has happened since the backup.
-func (s *Service) keepAccess(to io.Writer, snapshot io.Reader) error {
-	return store.Overlay(to, snapshot, s.server.Store(), keys.ByNames(keys.KindDocument, command.KindToken),
-		keys.Prefix(keys.KindAudit), keys.Prefix(keys.KindAuditHead))
+// prepareState copies the state of a backup, and pauses it. With keepAccess, the copy has the tokens and the audit log that
+// the cluster has now. Otherwise, a restore would undo revocations and hide what has happened since the backup.
+func (s *Service) prepareState(to io.Writer, snapshot io.Reader, keepAccess bool) error {
+	key, value := state.PauseRecord()
+	patches := []store.Patch{store.Only(keys.ByNames(keys.KindDocument, command.KindPause), key, value)}
+	if keepAccess {
+		now := s.server.Store()
+		patches = append(patches, now.Keep(keys.ByNames(keys.KindDocument, command.KindToken)),
+			now.Keep(keys.Prefix(keys.KindAudit)), now.Keep(keys.Prefix(keys.KindAuditHead)))
+	}
+	size, err := store.Overlay(to, snapshot, patches...)
+	if err != nil {
+		return err
+	}
+	return s.checkSpace(2 * size) // for the new database, and for Raft's copy of the snapshot
 }
 
-// restoreCopies is the number of copies of the state that exist on the disk during a
-// restore.
-const restoreCopies = 4
-
-// fetchState fetches the parts of the state that this node lacks. It also checks the disk
-// space, because a full disk would stop the leader in the middle of the restore.
+// fetchState fetches the parts of the state that this node lacks.
 func (s *Service) fetchState(ctx context.Context, parts []string) error {
 	var size int64
 	for _, digest := range parts {
@@ -180,8 +182,14 @@ func (s *Service) fetchState(ctx context.Context, parts []string) error {
 		}
 		size += k
 	}
+	return s.checkSpace(2 * size) // for the joined parts, and for the copy of prepareState
+}
+
+// checkSpace refuses a restore whose next step writes more bytes than fit, because a full disk would stop
+// the leader in the middle of it.
+func (s *Service) checkSpace(size int64) error {
 	free, err := s.server.Store().FreeSpace()
-	if need := restoreCopies*size + resources.MinFree; err == nil && free.Free < need {
+	if need := size + resources.MinFree; err == nil && free.Free < need {
 		return refusal.New(wire.CodeDiskFull, "nothing was changed: the restore needs %s of free disk space on server %s, which has %s",
 			resources.MiB(need), s.server.ID, resources.MiB(free.Free))
 	}

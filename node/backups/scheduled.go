@@ -50,7 +50,7 @@ func (s *Service) RunScheduled(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		l, changed := s.server.Cluster().Leadership()
-		if l.Self {
+		if l.Self && !s.server.Paused() {
 			if name, err := write(); err != nil && ctx.Err() == nil {
 				s.server.Log.Error("scheduled backup failed, retrying", "dir", s.cfg.Dir, "err", err)
 			} else if name != "" {

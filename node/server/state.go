@@ -141,3 +141,6 @@ func (s State) ItemTasks(namespace string, node queue.ID) ([]queue.ID, error) {
 	}
 	return decide.ItemTasks(state, runs), nil
 }
+
+// Paused reports whether the cluster waits to be resumed after a restore.
+func (s State) Paused() bool { return s.Machine().Paused() }

@@ -45,8 +45,8 @@ type Task struct {
 	State     string `json:"state"`
 	// WaitsFor is the reason why a task waits: "time", "slot", "worker" if none serves its
 	// queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused
-	// queue", "paused run", "stopped module" or "stopped namespace". A deferred task that waits for
-	// other work has "runs", or "signal NAME, NAME".
+	// queue", "paused run", "paused cluster", "stopped module" or "stopped namespace". A deferred task
+	// that waits for other work has "runs", or "signal NAME, NAME".
 	WaitsFor string `json:"waits_for,omitempty"`
 	// WaitsUntil is the time at which a deferred task continues at the latest, such as the next check of a sensor.
 	WaitsUntil Time `json:"waits_until,omitzero"`

@@ -135,6 +135,7 @@ func restoreOwnBackup(t *testing.T, c *testnode.Cluster) {
 		{"cluster", "secrets-key", "rotate"}, // gives the keys to servers whose disk was replaced
 		{"cluster", "backup", file},
 		{"cluster", "restore", "--replace", file},
+		{"cluster", "resume"},
 	}
 	for _, args := range steps {
 		cmd := exec.CommandContext(t.Context(), testnode.CommandLine(t), args...)

@@ -135,6 +135,7 @@ func (r *failureRig) checkRestore(t *testing.T) {
 		awaitEnd(t, r.c, ids[tag])
 	}
 	r.mustRun(t, "cluster", "restore", "--replace", backup)
+	r.mustRun(t, "cluster", "resume")
 	for tag, c := range map[string]struct{ signal, end string }{
 		"asleep": {"now", "success null"},
 		"now":    {"now", "success null"},

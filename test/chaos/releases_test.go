@@ -41,6 +41,7 @@ func TestReleases_stillOpen(t *testing.T) {
 		t.Run(release.Name()+" backup", func(t *testing.T) {
 			n := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t))
 			runCommand(t, testnode.CommandLine(t), "--server", n.URL(), "cluster", "restore", filepath.Join(folder, backupFile))
+			runCommand(t, testnode.CommandLine(t), "--server", n.URL(), "cluster", "resume")
 			acceptedWork{t, n.Client()}.verify()
 		})
 	}

@@ -91,6 +91,7 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 				servers = fresh.Others(fresh.Leader())
 			}
 			mustCLI(t, servers, "cluster", "restore", file)
+			mustCLI(t, servers, "cluster", "resume")
 			for i := range fresh.Nodes {
 				c := fresh.ClientFrom(i)
 				for id, n := range acked {
@@ -114,6 +115,7 @@ func TestBackup_hasEveryAcknowledgedTask(t *testing.T) {
 				t.Errorf("a cluster in use: exit code %d: %s", code, out)
 			}
 			mustCLI(t, fresh.Nodes, "cluster", "restore", "--replace", file)
+			mustCLI(t, fresh.Nodes, "cluster", "resume")
 			if _, err := c.Tasks.Get(t.Context(), blob.ID); err != nil {
 				t.Error(err)
 			}
@@ -222,6 +224,7 @@ func TestRestore_needsTheSecretsKey(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	mustCLI(t, fresh, "cluster", "restore", "--without-secrets-key", file)
+	mustCLI(t, fresh, "cluster", "resume")
 	if _, err := fresh[0].Client().Secrets.Get(t.Context(), "key"); err != nil {
 		t.Error(err)
 	}
@@ -241,6 +244,7 @@ func TestRestore_takesAStateAboveTheLimitOfValues(t *testing.T) {
 	}
 	mustCLI(t, c.Nodes, "cluster", "backup", file)
 	mustCLI(t, c.Nodes, "cluster", "restore", "--replace", file)
+	mustCLI(t, c.Nodes, "cluster", "resume")
 }
 
 // TestRestore_makesTheOldTokensValid restores a cluster with access control.
@@ -262,6 +266,7 @@ func TestRestore_makesTheOldTokensValid(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "windrow.backup")
 	mustCLI(t, old, "cluster", "backup", file)
 	mustCLI(t, fresh, "cluster", "restore", file)
+	mustCLI(t, fresh, "cluster", "resume")
 	if out, code := cli(t, fresh, "cluster", "status"); code != 4 {
 		t.Errorf("the new cluster's token: exit code %d: %s", code, out)
 	}

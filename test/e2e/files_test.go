@@ -449,6 +449,7 @@ func TestCallFiles_areRestoredFromABackup(t *testing.T) {
 
 	r.node = inprocess.Start(t, limits...)
 	mustCLI(t, []*testnode.Node{r.node}, "cluster", "restore", file)
+	mustCLI(t, []*testnode.Node{r.node}, "cluster", "resume")
 	r.wantDownload(task.ID, "/files/out", "!"+large)
 	r.wantDownload(task.ID, "/files/empty", "")
 	if err := r.node.HasBlob(task.InputFiles["large"]); err != nil {

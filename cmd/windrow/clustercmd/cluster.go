@@ -31,7 +31,7 @@ func (g *Group) ClusterCommand(audit *cobra.Command) *cobra.Command {
 		Example: "  windrow cluster status\n  windrow cluster transfer node-2",
 	})
 	cmd.AddCommand(g.clusterInit(), g.clusterStatus(), g.clusterJoin(), g.clusterRemove(), g.clusterTransfer(),
-		g.workerCommand(), g.doctorCommand(), g.backupCommand(), g.restoreCommand(), g.tlsCommand(), g.secretsKeyCommand(), audit)
+		g.workerCommand(), g.doctorCommand(), g.backupCommand(), g.restoreCommand(), g.resumeCommand(), g.tlsCommand(), g.secretsKeyCommand(), audit)
 	return cmd
 }
 

@@ -30,7 +30,8 @@ func (g *Group) restoreCommand() *cobra.Command {
 object on an S3 server.
 
 The command first verifies the whole backup, and uploads it before it changes anything. If
-it is interrupted, run it again to resume.
+it is interrupted, run it again to continue. The restored cluster is paused until you run
+windrow cluster resume.
 
 Start the servers of the new cluster with the --secrets-key-file of the old one, because the
 backup does not contain that key. After the restore, the tokens of the backup are valid,
@@ -58,16 +59,37 @@ its audit log instead.`,
 			if err != nil {
 				return err
 			}
+			tokens := "If you have revoked tokens since then, revoke them again"
 			if r.replace {
-				return g.app.Say(s, "restored the %s. The cluster has kept its tokens and its audit log", s.title())
+				tokens = "The cluster has kept its tokens and its audit log"
 			}
-			return g.app.Say(s, "restored the %s. If you have revoked tokens since then, revoke them again", s.title())
+			return g.app.Say(s, "restored the %s. %s. Nothing runs until you resume the cluster with: windrow cluster resume", s.title(), tokens)
 		},
 	}
 	cmd.Flags().BoolVar(&r.replace, "replace", false, "restore into a cluster that is in use, and delete all its data except tokens and the audit log")
 	cmd.Flags().BoolVar(&r.withoutKey, "without-secrets-key", false,
 		"restore without the key that encrypts the backup's secrets; you must then set all secrets again")
 	return cmd
+}
+
+func (g *Group) resumeCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "resume",
+		Short: "Let a restored cluster start its work",
+		Long: `Let a restored cluster run its tasks, schedules, webhooks and scheduled backups.
+
+Tasks that were unfinished at the time of the backup run again, even if they finished later.
+Revoke those that must not, or stop their namespace, before you resume. Namespaces, modules,
+queues and schedules that are stopped or paused stay that way.`,
+		Example: "  windrow cluster resume",
+		Args:    cli.ArgCount(0, 0),
+		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
+			if err := c.Cluster.Resume(cmd.Context()); err != nil {
+				return err
+			}
+			return g.app.Say(map[string]bool{"paused": false}, "resumed the cluster")
+		}),
+	}
 }
 
 // seekable opens a file or an object, which can be read several times. It copies standard

@@ -12,6 +12,7 @@ const TEXTS = {
   'paused workflow': 'The workflow is paused',
   'turn of the run': 'Waiting for earlier runs of the workflow',
   'stopped module': 'The module is stopped',
+  'paused cluster': 'The cluster is paused after a restore',
   'stopped namespace': 'The namespace is stopped',
   runs: 'Waiting for other tasks',
   upstream: 'Waiting for upstream steps',
