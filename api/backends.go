@@ -32,6 +32,8 @@ type Probes interface {
 	Ready() error
 	// LowDisk returns why the node refuses new work for lack of disk space, or nothing.
 	LowDisk() string
+	// LowMemory does the same for memory.
+	LowMemory() string
 	// WriteMetrics writes the metrics in the Prometheus text format.
 	WriteMetrics(w io.Writer) error
 }

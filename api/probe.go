@@ -17,7 +17,7 @@ func (s *Server) ready(req *endpoint.Request) error {
 	if err := s.backends.Probes.Ready(); err != nil {
 		return refusal.New(wire.CodeBusy, "the node is not ready: %v", err)
 	}
-	if why := s.backends.Probes.LowDisk(); why != "" {
+	if why := cmp.Or(s.backends.Probes.LowDisk(), s.backends.Probes.LowMemory()); why != "" {
 		return req.HTTP.SendString("ok, but new work is refused: " + why + "\n")
 	}
 	return req.HTTP.SendString("ok\n")

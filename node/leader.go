@@ -94,6 +94,7 @@ func (n *Node) lead(ctx context.Context, term uint64, changed <-chan struct{}) {
 		})
 	}
 	n.run(func() { n.keys.Reencrypt(ctx) })
+	n.run(func() { n.server.WatchFollowerMemory(ctx) })
 	if err := n.leader.Run(ctx, term); err != nil && !errors.Is(err, context.Canceled) {
 		n.log.Error("leader tasks stopped", "term", term, "err", err)
 	}

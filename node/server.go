@@ -47,6 +47,7 @@ func (n *Node) openReplica(context.Context) (err error) {
 	n.onClose("state", n.replica.Close)
 	n.server = server.New(server.Config{
 		ID: n.folder.NodeID(), Replica: n.replica, Blobs: n.blobs, Net: n.net, Disk: n.disk, Guarded: n.cfg.Auth != "off", Log: n.log,
+		Memory: resources.NewMemory(n.cfg.heapLimit(), resources.LiveHeap, n.log),
 	})
 	limits := submit.Limits{Value: n.cfg.MaxValue, Files: n.cfg.MaxFiles, Memory: n.cfg.MaxMemory, TaskTimeout: n.cfg.MaxTimeout}
 	uploads := blobs.Uploads{Net: n.net, Others: n.otherServers}
@@ -59,6 +60,20 @@ func (n *Node) openReplica(context.Context) (err error) {
 	})
 	n.journal, err = journal.Open(journal.Options{Dir: n.folder.Path("events"), Logger: n.log}, n.replica.AppliedIndex())
 	return err
+}
+
+// heapLimit returns the size of the heap from which a server refuses new work, in bytes.
+func (c *Config) heapLimit() int64 {
+	var sandboxes int64
+	if c.Role != RoleServer {
+		sandboxes = c.sandboxMemory()
+	}
+	return resources.HeapLimit(resources.TotalMemory(os.DirFS("/")), sandboxes)
+}
+
+// sandboxMemory returns the memory that all sandboxes can take together, in bytes.
+func (c *Config) sandboxMemory() int64 {
+	return cmp.Or(c.Memory, resources.TotalMemory(os.DirFS("/"))/2)
 }
 
 // loaded is called when a state machine was loaded, at start or from another node.
@@ -103,7 +118,7 @@ func (n *Node) openCluster(context.Context) (err error) {
 	n.cluster, err = n.server.Start(cluster.Config{
 		Folder: n.folder, RaftAddr: n.cfg.AdvertiseRaft, HTTPAddr: n.cfg.httpAddr(), Role: n.cfg.Role, Program: n.cfg.Release,
 		Join: n.cfg.Join, BootstrapExpect: n.cfg.BootstrapExpect, Resolve: n.resolve, Explain: n.explain,
-		Usage: func() cluster.Usage { return machine.Usage(n.disk) }, ClockJumped: n.leader.ClockChanged,
+		Usage: func() cluster.Usage { return machine.Usage(n.disk.Space(), n.server.Memory.Heap()) }, ClockJumped: n.leader.ClockChanged,
 		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes, TimeoutFactor: n.parts.TimeoutFactor,
 		CatchUp: func(ctx context.Context) {
 			n.keys.CatchUp(ctx, n.otherServers)
@@ -160,6 +175,9 @@ func (n *Node) watchMemory(ctx context.Context) error {
 				return
 			}
 			n.disk.Space() // logs a low disk even without requests
+			if n.server.Memory.Heap().Low() {
+				runtime.GC() // only a collection shows that there is room again
+			}
 			n.replica.Store().Trim()
 			now := n.replica.AppliedIndex()
 			if idle := now == seen; idle {

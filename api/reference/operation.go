@@ -19,7 +19,7 @@ var (
 	bodyCodes  = []string{wire.CodeUnsupportedType}
 	jsonCodes  = []string{wire.CodeInvalidJSON, wire.CodeInvalidField}
 	readCodes  = []string{wire.CodeNoLeader}
-	writeCodes = []string{wire.CodeNoLeader, wire.CodeUnknownOutcome, wire.CodeDiskFull}
+	writeCodes = []string{wire.CodeNoLeader, wire.CodeUnknownOutcome, wire.CodeDiskFull, wire.CodeMemoryFull}
 )
 
 var problemType, nothingType = reflect.TypeFor[wire.Problem](), reflect.TypeFor[struct{}]()

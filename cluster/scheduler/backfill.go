@@ -84,7 +84,7 @@ func (b *Backfiller) advanceAll(ctx context.Context) bool {
 				if ctx.Err() != nil {
 					return false
 				}
-				if !errors.Is(err, submit.ErrLowDisk) { // the node logs that itself
+				if !errors.Is(err, submit.ErrNoRoom) { // the node logs that itself
 					b.log.Warn("failed to start the runs of a backfill, retrying", "backfill", docs[i].Name, "error", err)
 				}
 				succeeded = false

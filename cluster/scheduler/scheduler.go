@@ -205,7 +205,7 @@ func (s *Scheduler) propose(ctx context.Context, cmds []command.Command) {
 	}
 	const first, longest = 10 * time.Millisecond, time.Second
 	s.pause = min(max(2*s.pause, first), longest)
-	if s.pause == longest && !errors.Is(err, submit.ErrLowDisk) { // the node logs that itself
+	if s.pause == longest && !errors.Is(err, submit.ErrNoRoom) { // the node logs that itself
 		s.log.Warn("failed to start the runs of schedules, retrying", "error", err)
 	}
 	select {

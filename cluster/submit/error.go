@@ -13,7 +13,7 @@ func fieldError(field, why string) error { return &wire.FieldError{Field: field,
 
 // temporary lists the codes of errors that can be gone a moment later.
 var temporary = []string{wire.CodeTimeout, wire.CodeQuota, wire.CodeIdempotencyFull, wire.CodeThrottleFull, wire.CodeInternal,
-	wire.CodeBusy, wire.CodeNoLeader, wire.CodeUnknownOutcome, wire.CodeDiskFull}
+	wire.CodeBusy, wire.CodeNoLeader, wire.CodeUnknownOutcome, wire.CodeDiskFull, wire.CodeMemoryFull}
 
 // permanentError converts an error like refusal.Of. It returns nil if the same request can succeed
 // later.

@@ -114,9 +114,9 @@ type Proposer interface {
 	Propose(ctx context.Context, cmds ...command.Command) ([]command.Result, error)
 }
 
-// ErrLowDisk is the error of a Proposer that refuses new work because the disk is nearly full.
+// ErrNoRoom is the error of a Proposer that refuses new work because the disk or the memory is nearly full.
 // The commands took no effect. Propose them again later.
-var ErrLowDisk = errors.New("low disk space")
+var ErrNoRoom = errors.New("low disk space or memory")
 
 // ProposeAll proposes commands in order, in as many entries as their sizes require. After an
 // error, it returns the results of the entries before.

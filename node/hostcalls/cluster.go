@@ -90,7 +90,7 @@ func (c clusterCalls) refusal(task queue.ID, what string, cmd command.Command, r
 	case err != nil:
 		c.server.Log.Error("a command of a task cannot be stored", "task", task, "what", what, "err", err)
 		return fmt.Errorf("the %s cannot be stored", what)
-	case r.Code == wire.CodeDiskFull:
+	case r.Code == wire.CodeDiskFull, r.Code == wire.CodeMemoryFull:
 		return fmt.Errorf("%w: %s", capability.ErrUnavailable, r.Detail)
 	case r.Code == command.CodeConflict && changesState:
 		return fmt.Errorf("%w: %s", capability.ErrConflict, r.Detail)

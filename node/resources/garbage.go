@@ -24,8 +24,11 @@ const largeHeap = 64 << 20
 const garbageCheckEvery = 50 * time.Millisecond
 
 // CollectGarbage keeps the garbage of a large heap within garbagePercent, until ctx ends. It
-// affects the whole process, and does nothing if GOGC is set.
+// affects the whole process, unless GOGC and GOMEMLIMIT are set.
 func CollectGarbage(ctx context.Context) {
+	if total := TotalMemory(os.DirFS("/")); total > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(total / 4 * 3) // near this limit, Go also returns free pages at once
+	}
 	if os.Getenv("GOGC") != "" {
 		return
 	}

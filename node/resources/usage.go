@@ -23,10 +23,10 @@ type Machine struct {
 // measureEvery is the shortest time over which the use of the processors is measured.
 const measureEvery = time.Second
 
-// Usage returns how busy the machine with a disk is.
-func (w *Machine) Usage(disk *Disk) cluster.Usage {
-	space := disk.Space()
-	return cluster.Usage{CPUPercent: w.cpu(), MemoryBytes: usedMemory(), DiskFree: space.Free, DiskTotal: space.Total}
+// Usage returns how busy the machine of a server is.
+func (w *Machine) Usage(space store.Space, heap Heap) cluster.Usage {
+	return cluster.Usage{CPUPercent: w.cpu(), MemoryBytes: usedMemory(), DiskFree: space.Free, DiskTotal: space.Total,
+		HeapBytes: heap.Live, HeapLimit: heap.Limit}
 }
 
 // cpu returns the use of all processors since the last measurement, in percent.

@@ -18,10 +18,10 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// Propose implements endpoint.Proposer. It refuses new work while this node's disk is low.
-// The leader checks its own disk. The state machine checks the token of the request in ctx.
+// Propose implements endpoint.Proposer. It refuses new work while this node's disk or memory is low.
+// The leader checks its own. The state machine checks the token of the request in ctx.
 func (s *Server) Propose(ctx context.Context, c command.Command) (command.Result, uint64, error) {
-	if r := s.checkDiskSpace(c); r.Code != command.OK {
+	if r := s.checkSpace(c); r.Code != command.OK {
 		return r, s.AppliedIndex(), nil
 	}
 	if r := s.CheckVersion(c); r.Code != command.OK {

@@ -30,6 +30,7 @@ type Config struct {
 	Blobs   *blobs.Store
 	Net     *peer.Net
 	Disk    *resources.Disk
+	Memory *resources.Memory
 	Guarded bool // whether the API needs tokens
 	Log     *slog.Logger
 }
@@ -39,6 +40,8 @@ type Server struct {
 	Config
 	State
 	cluster *cluster.Node
+	// lowFollower is set on the leader while another server is short of memory.
+	lowFollower atomic.Pointer[serverHeap]
 }
 
 // New returns a server that has not joined its cluster yet.

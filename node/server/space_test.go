@@ -23,7 +23,7 @@ func checking(t testing.TB, low bool) *Server {
 	}
 	t.Cleanup(func() { _ = r.Close() })
 	space := func() (store.Space, error) { return store.Space{Free: 100 << 20, Limit: 512 << 20, Low: low}, nil }
-	return New(Config{ID: "n7", Replica: r, Disk: resources.NewDisk("n7", space, slog.New(slog.DiscardHandler))})
+	return New(Config{ID: "n7", Replica: r, Memory: memoryAt(0), Disk: resources.NewDisk("n7", space, slog.New(slog.DiscardHandler))})
 }
 
 func submitOf(calls int) []byte {
@@ -58,7 +58,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckDiskSpace_letsRunningTasksStoreData(t *testing.T) {
+func TestCheckSpace_letsRunningTasksStoreData(t *testing.T) {
 	set := []queue.StateChange{{Key: "a"}}
 	for name, tc := range map[string]struct {
 		cmd  command.Command
@@ -68,7 +68,7 @@ func TestCheckDiskSpace_letsRunningTasksStoreData(t *testing.T) {
 		"a task's state":      {&command.ChangeState{ID: queue.ID{1}, Changes: set}, command.OK},
 		"a user's state":      {&command.ChangeState{Changes: set}, wire.CodeDiskFull},
 	} {
-		if r := checking(t, true).checkDiskSpace(tc.cmd); r.Code != tc.code {
+		if r := checking(t, true).checkSpace(tc.cmd); r.Code != tc.code {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}
@@ -81,8 +81,8 @@ func TestCheckSpaceToLead_leavesRunsForLater(t *testing.T) {
 		cmds []command.Command
 		want error
 	}{
-		"a tick":                {[]command.Command{&command.Fire{}}, submit.ErrLowDisk},
-		"a backfill":            {[]command.Command{&command.StartRun{}, &command.PutDocument{Kind: command.KindBackfill}}, submit.ErrLowDisk},
+		"a tick":                {[]command.Command{&command.Fire{}}, submit.ErrNoRoom},
+		"a backfill":            {[]command.Command{&command.StartRun{}, &command.PutDocument{Kind: command.KindBackfill}}, submit.ErrNoRoom},
 		"results":               {[]command.Command{&command.Complete{}, &command.Complete{}}, nil},
 		"a map in a run":        {[]command.Command{&command.Stage{}}, nil},
 		"a decision of a run's": {[]command.Command{&command.Decide{}}, nil},
@@ -100,5 +100,45 @@ func BenchmarkCheck(b *testing.B) {
 	n, cmd := checking(b, false), submitOf(1)
 	for b.Loop() {
 		n.check(cmd)
+	}
+}
+
+// memoryAt returns a heap that is filled to a percentage of its limit.
+func memoryAt(percent int64) *resources.Memory {
+	return resources.NewMemory(100<<20, func() int64 { return percent << 20 }, slog.New(slog.DiscardHandler))
+}
+
+func TestCheckSpace_letsAcceptedWorkDrainWhileMemoryIsLow(t *testing.T) {
+	runs := []command.NewRun{{}}
+	for name, tc := range map[string]struct {
+		cmd         command.Command
+		refusedFrom int64 // percent of the limit
+	}{
+		"a client's run": {&command.Authorized{Command: &command.Submit{Runs: runs}}, 100},
+		"a tick":         {&command.Fire{}, 100},
+		"a task's run":   {&command.Submit{Runs: runs, Holder: queue.ID{1}}, 125},
+		"a signal":       {&command.Authorized{Command: &command.SignalTask{}}, 125},
+		"a result":       {&command.Complete{}, math.MaxInt64},
+		"a purge":        {&command.Purge{}, math.MaxInt64},
+	} {
+		s := checking(t, false)
+		for _, percent := range []int64{99, 100, 124, 125} {
+			s.Memory = memoryAt(percent)
+			if r := s.checkSpace(tc.cmd); (r.Code == wire.CodeMemoryFull) != (percent >= tc.refusedFrom) {
+				t.Errorf("%s at %d%%: %+v", name, percent, r)
+			}
+		}
+	}
+}
+
+func TestCheckSpace_namesTheSmallestServer(t *testing.T) {
+	s := checking(t, false)
+	full := cluster.Usage{HeapBytes: 2, HeapLimit: 1}
+	s.lowFollower.Store(lowFollower([]cluster.Member{
+		{ID: "small", State: cluster.MemberFollower, Usage: full},
+		{ID: "gone", State: cluster.MemberUnreachable, Usage: full},
+	}))
+	if r := s.check(submitOf(1)); r.Code != wire.CodeMemoryFull || !strings.Contains(r.Detail, "server small") {
+		t.Errorf("%+v", r)
 	}
 }

@@ -11,16 +11,16 @@ import (
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
-// checkDiskSpace refuses commands with new work or data while this node's disk is low.
+// checkSpace refuses commands with new work or data while this node's disk or memory is low.
 // Commands that finish work are accepted.
-func (s *Server) checkDiskSpace(c command.Command) command.Result {
+func (s *Server) checkSpace(c command.Command) command.Result {
 	if !command.IsNewWork(c) || isOfAttempt(c) {
 		return command.Result{}
 	}
 	if why := s.Disk.LowDisk(); why != "" {
 		return command.Result{Code: wire.CodeDiskFull, Detail: "nothing was changed: " + why}
 	}
-	return command.Result{}
+	return s.checkMemory(c)
 }
 
 // isOfAttempt reports whether a command stores data that a running task needs to finish.
@@ -57,13 +57,13 @@ func (s *Server) answerLowDisk(context.Context, []byte) ([]byte, error) {
 	return []byte(s.Disk.LowDisk()), nil
 }
 
-// checkSpaceToLead checks the disk space for commands of the leader. Parts of accepted
+// checkSpaceToLead checks the disk and the memory for commands of the leader. Parts of accepted
 // runs always pass. After an error, ticks and backfills wait until there is enough
 // space.
 func (s *Server) checkSpaceToLead(cmds []command.Command) error {
 	for _, c := range cmds {
-		if _, part := c.(*command.Stage); !part && command.IsNewWork(c) && s.Disk.Space().Low {
-			return submit.ErrLowDisk
+		if _, part := c.(*command.Stage); !part && s.checkSpace(c).Code != command.OK {
+			return submit.ErrNoRoom
 		}
 	}
 	return nil
@@ -78,5 +78,5 @@ func (s *Server) check(cmd []byte) command.Result {
 	if r := s.CheckVersion(c); r.Code != command.OK {
 		return r
 	}
-	return s.checkDiskSpace(c)
+	return s.checkSpace(c)
 }
