@@ -33,7 +33,7 @@ func (s *Server) endpoints() []endpoint.Endpoint {
 	task := tasks.New(n.Tasks, sub, log, limits.Batch)
 	run := runs.New(n.Runs, sub, task, log, limits.Batch)
 	schedule := schedules.New(n.Schedules, sub)
-	flow := workflows.New(n.Workflows, sub, run, schedule)
+	flow := workflows.New(n.Workflows, sub, run)
 	module := modules.New(n.Modules, sub, limits.Module)
 	setting := settings.New(n.Settings)
 	queue := queues.New(n.Queues, sub)

@@ -3,6 +3,7 @@ package api_test
 import (
 	"testing"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"github.com/windrow-dev/windrow/api/endpoint"

@@ -38,8 +38,8 @@ type Usage struct {
 	MemoryBytes int64   `json:"memory_bytes,omitempty"`
 	DiskFree    int64   `json:"disk_free,omitempty"` // of the data directory
 	DiskTotal   int64   `json:"disk_total,omitempty"`
-	HeapBytes int64 `json:"heap_bytes,omitempty"`
-	HeapLimit int64 `json:"heap_limit,omitempty"` // from which the server refuses new work
+	HeapBytes   int64   `json:"heap_bytes,omitempty"`
+	HeapLimit   int64   `json:"heap_limit,omitempty"` // from which the server refuses new work
 }
 
 // MemberState is the state of a member as seen from the node that was asked.

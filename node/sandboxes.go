@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/api/nodes"
-	"github.com/windrow-dev/windrow/node/resources"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"

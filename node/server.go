@@ -1,8 +1,11 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"runtime"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster"

@@ -78,7 +78,7 @@ var Problems = map[string]Problem{
 	wire.CodeNoLeader:         {503, "The cluster has no leader"},
 	wire.CodeUnknownOutcome:   {504, "Unknown outcome"},
 	wire.CodeDiskFull:         {507, "Disk full"},
-	wire.CodeMemoryFull: {507, "Memory full"},
+	wire.CodeMemoryFull:       {507, "Memory full"},
 }
 
 // ProblemOf returns what the client sees of an error. An error that is not meant for

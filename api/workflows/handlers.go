@@ -4,7 +4,6 @@ package workflows
 import (
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/api/runs"
-	"github.com/windrow-dev/windrow/api/schedules"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/queue"
@@ -45,10 +44,9 @@ type Handlers struct {
 	backend   Backend
 	submitter *submit.Submitter
 	runs      *runs.Handlers
-	schedules *schedules.Handlers
 }
 
 // New returns the handlers of a node.
-func New(backend Backend, submitter *submit.Submitter, r *runs.Handlers, s *schedules.Handlers) *Handlers {
-	return &Handlers{backend, submitter, r, s}
+func New(backend Backend, submitter *submit.Submitter, r *runs.Handlers) *Handlers {
+	return &Handlers{backend, submitter, r}
 }

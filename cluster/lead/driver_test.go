@@ -383,3 +383,5 @@ func TestDriverGoesEasyOnFailure(t *testing.T) {
 
 func (*dial) ChildrenTakeNewCode(queue.ID) bool { return false }
 func (*dial) HasStage(queue.ID) bool            { return false }
+
+func (*dial) Paused() bool { return false }

@@ -101,14 +101,14 @@ func (s *Store) writePairs(ctx context.Context, sw *snapshotWriter, version uint
 
 // snapshotWriter writes pairs in frames and keeps the first error.
 type snapshotWriter struct {
-	w     *bufio.Writer
-	sum   hash.Hash
-	zstd *zstd.Encoder
-	body  []byte
+	w      *bufio.Writer
+	sum    hash.Hash
+	zstd   *zstd.Encoder
+	body   []byte
 	packed []byte // the compressed body
-	size int64 // of all bodies before compression
-	pairs uint64
-	err   error
+	size   int64  // of all bodies before compression
+	pairs  uint64
+	err    error
 }
 
 func newSnapshotWriter(w io.Writer) *snapshotWriter {
@@ -205,7 +205,7 @@ type snapshotReader struct {
 	r     *bufio.Reader
 	sum   hash.Hash
 	pair  func(h snapshotHead, key, value []byte) error
-	zstd *zstd.Decoder
+	zstd  *zstd.Decoder
 	body  []byte
 	plain []byte // the decompressed body
 	last  []byte // the highest key so far

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster"
+	"github.com/windrow-dev/windrow/cluster/store"
 )
 
 // Machine measures how busy the machine is. Outside of Linux it knows nothing.

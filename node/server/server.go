@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
@@ -30,7 +31,7 @@ type Config struct {
 	Blobs   *blobs.Store
 	Net     *peer.Net
 	Disk    *resources.Disk
-	Memory *resources.Memory
+	Memory  *resources.Memory
 	Guarded bool // whether the API needs tokens
 	Log     *slog.Logger
 }

@@ -2,9 +2,11 @@ package server
 
 import (
 	"log/slog"
+	"math"
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cluster"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/replica"
 	"github.com/windrow-dev/windrow/cluster/store"

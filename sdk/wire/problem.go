@@ -80,7 +80,7 @@ const (
 	CodeNoLeader         = "no_leader"       // try again soon
 	CodeUnknownOutcome   = "unknown_outcome" // the request may or may not have taken effect
 	CodeDiskFull         = "disk_full"
-	CodeMemoryFull = "memory_full"
+	CodeMemoryFull       = "memory_full"
 	CodeTimeout          = "timeout"
 	CodeInternal         = "internal"
 	CodeSignInFailed     = "signin_failed"   // the detail tells the person what to do

@@ -21,7 +21,7 @@ var waitTexts = map[string]string{
 	"max_active_tasks":  "waits for other tasks of its run",
 	"paused queue":      "its queue is paused",
 	"stopped module":    "its module is stopped",
-	"paused cluster": "the cluster is paused after a restore",
+	"paused cluster":    "the cluster is paused after a restore",
 	"stopped namespace": "its namespace is stopped",
 	"runs":              "waits for child runs",
 	"answer":            "waits for approval",
