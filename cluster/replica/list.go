@@ -33,43 +33,71 @@ func (r *Replica) Tasks(ctx context.Context, f queue.Filter) (items []queue.View
 
 func (r reader) tasks(ctx context.Context, f queue.Filter) (items []queue.View, next queue.ID, err error) {
 	l := lister{r: r, f: f, found: map[queue.ID]queue.View{}, now: r.machine.Now()}
-	if f.OnlyFailures() || f.Text != "" {
-		find := l.search
-		if f.OnlyFailures() {
-			find = l.failures
-		}
-		if err := find(ctx); err != nil {
-			return nil, next, err
-		}
-		return l.page()
+	switch {
+	case onlyStates(&f, isAssigned):
+		l.takeAll(r.machine.AssignedTasks(f.Namespace))
+	case onlyStates(&f, isUnfinished):
+		err = l.browse(ctx)
+	case f.OnlyFailures():
+		err = l.failures(ctx)
+	case f.Text != "":
+		err = l.search(ctx)
+	default:
+		err = l.browse(ctx)
+	}
+	if err != nil {
+		return nil, next, err
+	}
+	return l.page()
+}
+
+// onlyStates reports whether a filter names states, and all of them are of one kind. It decides where a list
+// need not look: a cluster can have millions of waiting tasks, and even more finished ones.
+func onlyStates(f *queue.Filter, is func(queue.State) bool) bool {
+	return len(f.States) > 0 && !slices.ContainsFunc(f.States, func(s queue.State) bool { return !is(s) })
+}
+
+func isAssigned(s queue.State) bool   { return s == queue.Received || s == queue.Started }
+func isUnfinished(s queue.State) bool { return !s.Final() }
+
+// browse reads tasks from the newest on. It takes the unfinished ones from memory if they are few.
+func (l *lister) browse(ctx context.Context) error {
+	ranges := []store.Range{l.r.newestFirst(keys.Live, l.f.Before)}
+	if !onlyStates(&l.f, isUnfinished) {
+		ranges = append(ranges, l.r.newestFirst(keys.Finished, l.f.Before))
 	}
 	var live []queue.View
 	var all bool
-	scans, done, err := r.openScans(func(r reader) error {
-		live, all = r.machine.AllTasksIfFew(fewTasks)
+	scans, done, err := l.r.openScans(func(r reader) error {
+		live, all = r.machine.TasksIfFew(l.f.Namespace, l.f.Queue, fewTasks)
 		if !all {
 			live = r.machine.Unwritten()
 		}
 		return nil
-	}, r.newestFirst(keys.Live, f.Before), r.newestFirst(keys.Finished, f.Before))
+	}, ranges...)
 	defer done()
 	if err != nil {
-		return nil, next, err
+		return err
 	}
-	for _, v := range live {
-		if l.inRange(v.ID) {
-			l.take(v)
-		}
-	}
+	l.takeAll(live)
 	if all {
 		scans = scans[1:]
 	}
 	for _, s := range scans {
 		if err := l.scan(ctx, s); err != nil {
-			return nil, next, err
+			return err
 		}
 	}
-	return l.page()
+	return nil
+}
+
+// takeAll adds the matching tasks among those from memory.
+func (l *lister) takeAll(tasks []queue.View) {
+	for _, v := range tasks {
+		if l.inRange(v.ID) {
+			l.take(v)
+		}
+	}
 }
 
 // newestFirst returns the range of the records whose keys end with an id. It starts at from, unless that is zero.
@@ -131,7 +159,7 @@ func (l *lister) consider(id queue.ID, raw []byte) bool {
 		return true
 	}
 	v, _, err := state.DecodeTask(raw)
-	if err != nil {
+	if err != nil || v.Spec.Namespace != l.f.Namespace {
 		return false
 	}
 	if !v.State.Final() || v.Dead && v.RemovedAt == 0 {
@@ -183,7 +211,7 @@ func (l *lister) matches(v *queue.View) bool {
 	if f.Since != 0 && v.CreatedAt < f.Since || f.Until != 0 && v.CreatedAt >= f.Until {
 		return false
 	}
-	if v.RemovedAt != 0 && v.RemovedAt <= l.now {
+	if (v.RemovedAt != 0 && v.RemovedAt <= l.now) || (f.Open && v.State != queue.Failure) {
 		return false
 	}
 	if len(f.States) > 0 && !slices.Contains(f.States, v.State) {

@@ -265,16 +265,39 @@ func (rd *taskReader) Unwritten() []queue.View {
 	return out
 }
 
-// AllTasksIfFew returns all unfinished and dead-lettered tasks, unless there
-// are more than atMost. A list then needs no records from the store.
-func (rd *taskReader) AllTasksIfFew(atMost int) ([]queue.View, bool) {
+// AssignedTasks returns the tasks of a namespace that are assigned to workers.
+func (rd *taskReader) AssignedTasks(namespace string) (out []queue.View) {
 	rd.mu.RLock()
 	defer rd.mu.RUnlock()
-	if len(rd.taskTable.byID) > atMost {
-		return nil, false
+	for _, s := range rd.sessions.byID { // order: the reader sorts
+		for t := s.head; t != nil; t = t.assignment.next {
+			if t.spec.Namespace == namespace {
+				out = append(out, t.view())
+			}
+		}
 	}
-	out := make([]queue.View, 0, len(rd.taskTable.byID))
-	for _, t := range rd.taskTable.byID { // order: the reader sorts
+	return out
+}
+
+// TasksIfFew returns the unfinished and dead-lettered tasks of a queue, or of the whole namespace if name is empty,
+// unless there are more than atMost. A list then needs no records of such tasks from the store.
+func (rd *taskReader) TasksIfFew(namespace, name string, atMost int) ([]queue.View, bool) {
+	rd.mu.RLock()
+	defer rd.mu.RUnlock()
+	var tasks []*task
+	for n, l := range rd.taskTable.queues { // order: the reader sorts
+		if n.namespace != namespace || (name != "" && n.name != name) {
+			continue
+		}
+		for t := l.head; t != nil; t = t.next {
+			if len(tasks) == atMost {
+				return nil, false
+			}
+			tasks = append(tasks, t)
+		}
+	}
+	out := make([]queue.View, 0, len(tasks))
+	for _, t := range tasks {
 		if !t.hidden() {
 			v := t.view()
 			v.WaitsFor = rd.waitsFor(t)
