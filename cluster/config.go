@@ -104,14 +104,14 @@ const (
 	commitTimeout    = 50 * time.Millisecond
 	// appendEntries limits a request to a follower to 4 MiB.
 	appendEntries = 16
-	// raftTimeout is the limit for an exchange between two Raft nodes.
+	// raftTimeout ends an exchange between two Raft nodes that makes no progress.
 	raftTimeout = 3 * time.Second
-	// snapshotTimeout applies to every snapshotScale bytes of a snapshot, and
+	// snapshotTimeout applies to every snapshotScale bytes of a compressed snapshot, and
 	// at least once. The follower answers after it has restored the snapshot,
 	// which takes many seconds on a slow disk. If the timeout were too short,
 	// the leader would send the snapshot again and again.
 	snapshotTimeout = time.Minute
-	snapshotScale   = 5 << 20
+	snapshotScale   = 512 << 10
 )
 
 func (c *Config) defaults() error {

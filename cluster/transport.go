@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -148,10 +149,40 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 	}
 }
 
-// outgoing is a connection that Raft has opened.
+// outgoing is a connection that Raft has opened. Raft sets one deadline for a whole exchange, which a large request
+// on a slow link would miss again and again. So the time starts anew with each piece that is written.
 type outgoing struct {
 	net.Conn
 	layer *streamLayer
+	limit time.Duration // that Raft has set for the current exchange; 0 for none
+}
+
+// progressPiece is the number of bytes whose writing counts as progress.
+const progressPiece = 32 << 10
+
+// SetDeadline implements net.Conn.
+func (c *outgoing) SetDeadline(t time.Time) error {
+	c.limit = max(time.Until(t), 0)
+	return c.Conn.SetDeadline(t)
+}
+
+// Write implements net.Conn.
+func (c *outgoing) Write(p []byte) (written int, err error) {
+	if c.limit == 0 {
+		return c.Conn.Write(p)
+	}
+	for piece := range slices.Chunk(p, progressPiece) {
+		// The limit of a snapshot grows with its size, but only the wait for the response needs that.
+		if err := c.SetWriteDeadline(time.Now().Add(min(c.limit, snapshotTimeout))); err != nil {
+			return written, err
+		}
+		n, err := c.Conn.Write(piece)
+		written += n
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, c.SetReadDeadline(time.Now().Add(c.limit))
 }
 
 // Close implements net.Conn.

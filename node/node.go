@@ -321,7 +321,7 @@ func (n *Node) openNet(context.Context) (err error) {
 		role = peer.RoleWorker
 	}
 	n.net, err = peer.Listen(peer.Config{
-		Network: n.parts.Network, Secrets: secrets, Role: role,
+		Network: n.parts.Network, Secrets: secrets, Role: role, TimeoutFactor: n.parts.TimeoutFactor,
 		Addr: n.cfg.RaftAddr, Advertise: n.cfg.AdvertiseRaft, NodeID: n.folder.NodeID(), Log: n.log, Cluster: n.folder.Cluster,
 		TLS: peer.Files{Cert: n.cfg.TLSCert, Key: n.cfg.TLSKey, CA: n.cfg.TLSCA},
 	})
@@ -403,8 +403,8 @@ func (n *Node) otherServers() []string {
 // votes reports whether this node is one of the servers that count for a majority.
 func (n *Node) votes() bool {
 	c := n.voting.Load()
-	if c == nil { // a worker, or the node is starting
-		return n.servers == nil
+	if c == nil { // a worker, or a starting server, which does not know the size of a majority yet
+		return false
 	}
 	return slices.ContainsFunc(c.Voters(), func(m cluster.Member) bool { return m.ID == c.ID() })
 }

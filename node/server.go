@@ -59,7 +59,7 @@ func (n *Node) openReplica(context.Context) (err error) {
 	n.scopes = workerscope.New(n.server, n.submitter.UploadQuota, n.otherServers)
 	n.net.Serve(peer.ToWorkers, transfer.Kind) // a worker node serves no blobs, because it cannot tell who may read them
 	n.net.Handle(transfer.Kind, func(ctx context.Context, s peer.Stream) {
-		transfer.Serve(ctx, s, n.blobs.Local, n.cfg.maxBlob(), n.scopes)
+		transfer.Serve(ctx, s, n.blobs.Replicator, n.cfg.maxBlob(), n.scopes)
 	})
 	n.journal, err = journal.Open(journal.Options{Dir: n.folder.Path("events"), Logger: n.log}, n.replica.AppliedIndex())
 	return err

@@ -102,9 +102,10 @@ func (r *Replicator) join(digest string) *transfer {
 
 func (r *Replicator) fetch(ctx context.Context, digest string) error {
 	faults := fmt.Errorf("%w: %s", ErrNotFound, digest)
-	for _, peer := range r.peers.Others() {
+	for i, peer := range r.servers() {
 		err := r.fetchFrom(ctx, peer, digest)
 		if err == nil {
+			r.preferred.Store(i)
 			r.Forget(digest)
 			return nil
 		}

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,11 +18,10 @@ import (
 type Peers interface {
 	// Others returns the other servers that count for a majority.
 	Others() []string
-	// Need returns how many of this number of other servers are needed for a
-	// majority. This node counts, too, if it is a server.
-	Need(others int) int
-	// Push sends a blob to a server and returns once it is synced there. It
-	// must not use the reader after it has returned.
+	// Voter reports whether this node counts for a majority, too.
+	Voter() bool
+	// Push sends a blob to a server and returns once it is synced there. If this node is no voter, the server passes
+	// the blob on, and Push returns once a majority has it. It must not use the reader after it has returned.
 	Push(ctx context.Context, peer, digest string, size int64, r io.Reader) error
 	// Fetch reads a blob from a server. It returns ErrNotFound if the server
 	// does not have it.
@@ -40,6 +42,9 @@ type Replicator struct {
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup
 
+	// preferred selects the server with which uploads and fetches begin: the last one that has worked.
+	preferred atomic.Uint32
+
 	mu     sync.Mutex
 	closed bool // no more tasks may start
 	wanted map[string]struct{}
@@ -50,7 +55,7 @@ type Replicator struct {
 
 // pauses configures retries. The pause between attempts grows from min to
 // max. late is the time for which pushes continue after a majority has the
-// blob.
+// blob, and for which failed ones are tried again.
 type pauses struct{ min, max, late time.Duration }
 
 // NewReplicator returns a Replicator that fetches missing blobs in the
@@ -62,6 +67,7 @@ func NewReplicator(local *Store, peers Peers, limit int64, log *slog.Logger) *Re
 func newReplicator(local *Store, peers Peers, limit int64, log *slog.Logger, p pauses) *Replicator {
 	r := &Replicator{Local: local, peers: peers, log: log, limit: limit, pause: p,
 		wanted: map[string]struct{}{}, transfers: map[string]*transfer{}, wake: make(chan struct{}, 1)}
+	r.preferred.Store(rand.Uint32N(1 << 16)) // so that workers use different servers
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	local.onDamaged = func(digest string) { r.Want(digest) }
 	r.start(r.fetcher)
@@ -88,6 +94,9 @@ func (r *Replicator) Close() {
 	r.tasks.Wait()
 }
 
+// Voter reports whether this node counts for a majority.
+func (r *Replicator) Voter() bool { return r.peers.Voter() }
+
 // Put stores a blob on this node and returns when a majority of servers has
 // synced it. The other servers receive it in the background. After an error,
 // some servers may have the blob. Nothing references it there, so it is swept.
@@ -99,14 +108,53 @@ func (r *Replicator) Put(ctx context.Context, rd io.Reader, want string, limit i
 	return info, r.Ensure(ctx, info.Digest)
 }
 
-// Ensure returns when a majority of servers has a blob that this node stores.
+// Ensure returns when a majority of servers has a blob that this node stores. It takes as long as the transfers
+// make progress, and returns ErrNoQuorum if they keep failing.
 func (r *Replicator) Ensure(ctx context.Context, digest string) error {
 	info, err := r.Local.Stat(digest)
 	if err != nil {
 		return err
 	}
+	if r.peers.Voter() {
+		return r.spread(ctx, info)
+	}
+	if err := r.retry(ctx, func() error { return r.upload(ctx, info) }); err != nil {
+		return fmt.Errorf("%w: %w", ErrNoQuorum, err)
+	}
+	return nil
+}
+
+// upload sends a blob to one server, which passes it on. The link of a worker is often the slowest of a cluster.
+func (r *Replicator) upload(ctx context.Context, info Info) error {
+	faults := errors.New("no server has accepted the blob")
+	for i, peer := range r.servers() {
+		err := r.pushOnce(ctx, peer, info)
+		if err == nil {
+			r.preferred.Store(i)
+			return nil
+		}
+		faults = errors.Join(faults, err)
+	}
+	return faults
+}
+
+// servers yields the other servers with their positions, beginning with the preferred one.
+func (r *Replicator) servers() iter.Seq2[uint32, string] {
+	others, first := r.peers.Others(), r.preferred.Load()
+	return func(yield func(uint32, string) bool) {
+		for k := range uint32(len(others)) {
+			i := (first + k) % uint32(len(others))
+			if !yield(i, others[i]) {
+				return
+			}
+		}
+	}
+}
+
+// spread sends a blob to all other servers at once, and waits for those that make a majority with this one.
+func (r *Replicator) spread(ctx context.Context, info Info) error {
 	others := r.peers.Others()
-	need := r.peers.Need(len(others))
+	need := (len(others) + 1) / 2
 	if need == 0 {
 		return nil
 	}
@@ -117,7 +165,7 @@ func (r *Replicator) Ensure(ctx context.Context, digest string) error {
 		defer context.AfterFunc(r.ctx, done)()
 		var pushes sync.WaitGroup
 		for _, peer := range others {
-			pushes.Go(func() { held <- r.push(late, peer, info) })
+			pushes.Go(func() { held <- r.retry(late, func() error { return r.pushOnce(late, peer, info) }) })
 		}
 		pushes.Wait()
 	})
@@ -152,17 +200,25 @@ func await(ctx, closed context.Context, held <-chan error, asked, need int) erro
 	return fmt.Errorf("%w: %w", ErrNoQuorum, faults)
 }
 
-// push sends a blob to a server and retries until the context ends.
-func (r *Replicator) push(ctx context.Context, peer string, info Info) error {
+// retry repeats a push until it succeeds, the context ends, or it has kept failing for the time late.
+func (r *Replicator) retry(ctx context.Context, push func() error) error {
+	var giveUp <-chan time.Time
 	for pause := r.pause.min; ; pause = min(2*pause, r.pause.max) {
-		err := r.pushOnce(ctx, peer, info)
+		err := push()
 		if err == nil || errors.Is(err, ErrNotFound) || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrMismatch) {
 			return err
 		}
+		if giveUp == nil {
+			giveUp = time.After(r.pause.late)
+		}
 		select {
-		case <-ctx.Done():
-			return fmt.Errorf("push to %s: %w", peer, err)
 		case <-time.After(pause):
+		case <-giveUp:
+			return err
+		case <-ctx.Done():
+			return err
+		case <-r.ctx.Done():
+			return ErrClosed
 		}
 	}
 }

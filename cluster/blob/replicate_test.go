@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -66,13 +65,8 @@ func (p seat) Others() (list []string) {
 	return list
 }
 
-// Need implements Peers. The member named worker is not a server.
-func (p seat) Need(others int) int {
-	if p.self == worker {
-		return others/2 + 1
-	}
-	return (others + 1) / 2
-}
+// Voter implements Peers. The member named worker is not a server.
+func (p seat) Voter() bool { return p.self != worker }
 
 const worker = "worker"
 
@@ -164,29 +158,16 @@ func TestReplicator_putWithoutAMajorityFails(t *testing.T) {
 	}
 }
 
-// TestReplicator_aWorkerDoesNotCount checks that a worker's disk does not count
-// for the majority.
-func TestReplicator_aWorkerDoesNotCount(t *testing.T) {
-	for servers, enough := range map[string]int{"": 1, "a": 1, "ab": 2, "abc": 2, "abcd": 3} {
-		g := newGroup(t, append(strings.Split(servers, ""), worker)...)
-		r := g.replicator(t, worker)
-		for up := range len(servers) + 1 {
-			for i, name := range strings.Split(servers, "") {
-				g.set(g.down, name, i >= up)
-			}
-			content := fmt.Sprint(servers, up)
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			if up < enough {
-				cancel() // no further server will start
-			}
-			_, err := r.Local.Put(t.Context(), strings.NewReader(content), "", 100)
-			if err == nil {
-				err = r.Ensure(ctx, digest(content))
-			}
-			cancel()
-			if got := err == nil; got != (up >= enough) {
-				t.Errorf("%d of %d servers: %v", up, len(servers), err)
-			}
+func TestReplicator_aWorkerTriesEachServer(t *testing.T) {
+	g := newGroup(t, "a", "b", "c", worker)
+	r := g.replicator(t, worker)
+	for _, up := range []string{"a", "b", "c", "none"} {
+		for name := range g.stores {
+			g.set(g.down, name, name != up)
+		}
+		_, err := r.Put(t.Context(), strings.NewReader(up), "", 100)
+		if errors.Is(err, ErrNoQuorum) != (up == "none") {
+			t.Errorf("with server %s: %v", up, err)
 		}
 	}
 }

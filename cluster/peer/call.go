@@ -61,7 +61,7 @@ func (n *Net) Reach(ctx context.Context, addr string) error {
 }
 
 func (n *Net) caller(ctx context.Context, addr string) (*caller, error) {
-	l, err := n.connTo(addr)
+	l, err := n.connTo(route{addr, peerStream})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}

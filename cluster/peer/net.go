@@ -7,7 +7,10 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/windrow-dev/windrow/internal/connlimit"
 )
@@ -31,6 +34,8 @@ type Config struct {
 	Cluster func() ClusterID // returns the node's cluster, or zero if it has none
 	// Network opens the connections. The default is TCP.
 	Network Network
+	// TimeoutFactor multiplies the times after which a silent node counts as unreachable. 0 means 1.
+	TimeoutFactor int
 }
 
 // Network opens connections. Addresses have the form host:port.
@@ -47,11 +52,22 @@ func (TCP) Listen(addr string) (net.Listener, error) { return net.Listen("tcp", 
 
 // Dial implements Network.
 func (TCP) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", addr)
+	dialer := net.Dialer{Control: limitUnsent}
+	return dialer.DialContext(ctx, "tcp", addr)
+}
+
+// maxUnsent is the number of bytes that the kernel accepts ahead of the network. By default it takes megabytes, so on a
+// slow link a write would return long before its data leaves, and say nothing about progress.
+const maxUnsent = 64 << 10
+
+func limitUnsent(_, _ string, conn syscall.RawConn) error {
+	return conn.Control(func(fd uintptr) {
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsent) // some emulated kernels lack it
+	})
 }
 
 // Net handles all connections between this node and others. It has one
-// listener, and one connection to each node that it has called.
+// listener, and up to two connections to each node that it has called.
 type Net struct {
 	cfg   Config
 	log   *slog.Logger
@@ -74,7 +90,7 @@ type Net struct {
 	// byWorkers holds the kinds of streams that workers serve.
 	byWorkers map[string]bool
 	conns     map[net.Conn]struct{} // accepted connections, which Close closes
-	peerConns map[string]*peerConn
+	peerConns map[route]*peerConn
 	warned    time.Time // used by mayWarn
 }
 
@@ -94,7 +110,7 @@ func Listen(cfg Config) (*Net, error) {
 		calls:   map[string]func(context.Context, []byte) ([]byte, error){},
 		access:  map[string]Access{callKind: ToWorkers}, byWorkers: map[string]bool{callKind: true},
 		conns:     map[net.Conn]struct{}{},
-		peerConns: map[string]*peerConn{},
+		peerConns: map[route]*peerConn{},
 		greeting:  connlimit.New(limit, limit/2),
 	}
 	if err := n.loadCredentials(); err != nil {
@@ -171,7 +187,7 @@ func (n *Net) Close() error {
 		_ = c.Close()
 	}
 	links := n.peerConns
-	n.peerConns = map[string]*peerConn{}
+	n.peerConns = map[route]*peerConn{}
 	n.mu.Unlock()
 	for _, l := range links {
 		l.close()
@@ -232,7 +248,7 @@ func (n *Net) serve(raw net.Conn) {
 		n.raft.offer(conn)
 		return
 	}
-	n.serveSession(conn, identity{node: hello.node, cluster: hello.cluster, role: role, scope: peerScope(conn)})
+	n.serveSession(conn, hello.kind, identity{node: hello.node, cluster: hello.cluster, role: role, scope: peerScope(conn)})
 }
 
 // identifyCaller performs the handshake and returns the caller's preamble and

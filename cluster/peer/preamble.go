@@ -12,14 +12,15 @@ import (
 // Kinds of connections. The kind is the first byte of a connection.
 const (
 	raftStream byte = 'R'
-	peerStream byte = 'P'
+	peerStream byte = 'P' // calls and small messages, such as heartbeats
+	bulkStream byte = 'B' // large transfers, which must not delay those
 )
 
 // Protocol versions. With TLS, certificates authenticate both ends, and the
 // first version is used. Without TLS, both ends prove the peer secret with the
 // second one. So a new version adds two.
 const (
-	protocol       = 5
+	protocol       = 7
 	protocolSecret = protocol + 1
 )
 
@@ -74,7 +75,7 @@ func readPreamble(r io.Reader) (preamble, error) {
 	if _, err := io.ReadFull(r, head[:1]); err != nil {
 		return preamble{}, err
 	}
-	if head[0] != raftStream && head[0] != peerStream {
+	if head[0] != raftStream && head[0] != peerStream && head[0] != bulkStream {
 		return preamble{}, fmt.Errorf("first byte %#x: not a Windrow node", head[0])
 	}
 	if _, err := io.ReadFull(r, head[1:]); err != nil {

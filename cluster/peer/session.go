@@ -11,23 +11,22 @@ import (
 	"github.com/hashicorp/yamux"
 )
 
-// Settings for keep-alive. A peer that has stopped or disappeared is detected
-// within the sum of both times.
-const (
-	pingEvery = 300 * time.Millisecond
-	pingLimit = time.Second
-)
-
 // streamWindow is the limit of unread bytes in one stream.
 const streamWindow = 1 << 20
 
-func (n *Net) yamux() *yamux.Config {
+// longestQueue is the time for which a frame may wait behind others on a connection that is alive.
+const longestQueue = 5 * time.Minute
+
+func (n *Net) yamux(kind byte) *yamux.Config {
 	c := yamux.DefaultConfig()
-	c.KeepAliveInterval = pingEvery
-	c.ConnectionWriteTimeout = pingLimit
+	c.EnableKeepAlive = false // see watch
+	c.ConnectionWriteTimeout = longestQueue
 	c.MaxStreamWindowSize = streamWindow
 	c.StreamOpenTimeout = 0 // streams fail together with their session
 	c.StreamCloseTimeout = 10 * time.Second
+	if kind == bulkStream { // the sender of a blob closes its stream long before the last byte arrives
+		c.StreamCloseTimeout = longestQueue
+	}
 	c.LogOutput = nil
 	c.Logger = muxLogger{n}
 	return c
@@ -44,10 +43,9 @@ func (q muxLogger) Printf(f string, v ...any) {
 func (q muxLogger) Println(v ...any) { q.n.log.Debug("peer session", "detail", fmt.Sprint(v...)) }
 
 // serveSession serves the streams of one calling node.
-func (n *Net) serveSession(conn net.Conn, who identity) {
-	session, err := yamux.Server(&joinedWrites{Conn: conn}, n.yamux())
+func (n *Net) serveSession(conn net.Conn, kind byte, who identity) {
+	session, err := n.multiplex(yamux.Server, conn, kind)
 	if err != nil {
-		_ = conn.Close()
 		return
 	}
 	defer session.Close()
@@ -83,12 +81,18 @@ func (n *Net) serveStream(s *framed) {
 	serve(context.WithValue(n.ctx, scopeKey{}, s.who.scope), s)
 }
 
-// peerConn is the only outgoing session to an address. It is opened on first
+// route names an outgoing session.
+type route struct {
+	addr string
+	kind byte // peerStream or bulkStream
+}
+
+// peerConn is the only outgoing session of its route. It is opened on first
 // use. If it breaks, it is opened again after a pause that grows with each
 // failure.
 type peerConn struct {
-	n    *Net
-	addr string
+	n *Net
+	route
 
 	turn chan struct{} // held while opening a session; a channel, so that waiting can be cancelled
 
@@ -110,16 +114,16 @@ const (
 // ErrUnreachable reports that no connection could be made and nothing was sent.
 var ErrUnreachable = errors.New("node unreachable")
 
-func (n *Net) connTo(addr string) (*peerConn, error) {
+func (n *Net) connTo(to route) (*peerConn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.closed {
 		return nil, ErrClosed
 	}
-	l := n.peerConns[addr]
+	l := n.peerConns[to]
 	if l == nil {
-		l = &peerConn{n: n, addr: addr, turn: make(chan struct{}, 1)}
-		n.peerConns[addr] = l
+		l = &peerConn{n: n, route: to, turn: make(chan struct{}, 1)}
+		n.peerConns[to] = l
 	}
 	return l, nil
 }
@@ -132,10 +136,21 @@ func (n *Net) Dial(ctx context.Context, addr, kind string) (Stream, error) {
 // DialForNamespace is Dial for a stream with the data of a namespace. It refuses a worker whose certificate
 // excludes that namespace, because an address can pass from one worker to another.
 func (n *Net) DialForNamespace(ctx context.Context, addr, kind, namespace string) (Stream, error) {
+	return n.dialStream(ctx, route{addr, peerStream}, kind, namespace)
+}
+
+// DialBulk is Dial for a large transfer. All such streams to a node share a connection of their own, so that no
+// heartbeat waits behind them. It outlasts a few seconds of silence, and never ends because it is slow.
+func (n *Net) DialBulk(ctx context.Context, addr, kind string) (Stream, error) {
+	return n.dialStream(ctx, route{addr, bulkStream}, kind, "")
+}
+
+func (n *Net) dialStream(ctx context.Context, to route, kind, namespace string) (Stream, error) {
+	addr := to.addr
 	if len(kind) > maxKind {
 		return nil, fmt.Errorf("stream kind of %d bytes", len(kind))
 	}
-	l, err := n.connTo(addr)
+	l, err := n.connTo(to)
 	if err != nil {
 		return nil, err
 	}
@@ -229,7 +244,7 @@ func (l *peerConn) pause(ctx context.Context) error {
 }
 
 func (l *peerConn) connect(ctx context.Context) (*yamux.Session, error) {
-	conn, who, err := l.n.connect(ctx, l.addr, peerStream, dialLimit)
+	conn, who, err := l.n.connect(ctx, l.addr, l.kind, l.n.stretch(dialLimit))
 	if err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -238,9 +253,8 @@ func (l *peerConn) connect(ctx context.Context) (*yamux.Session, error) {
 		l.retryAt = time.Now().Add(pause)
 		return nil, err
 	}
-	session, err := yamux.Client(&joinedWrites{Conn: conn}, l.n.yamux())
+	session, err := l.n.multiplex(yamux.Client, conn, l.kind)
 	if err != nil {
-		_ = conn.Close()
 		return nil, err
 	}
 	l.mu.Lock()

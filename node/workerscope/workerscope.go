@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/blob"
+	"github.com/windrow-dev/windrow/cluster/blob/transfer"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/node/server"
@@ -68,11 +69,11 @@ func (g *Guard) AdmitPush(ctx context.Context) error {
 }
 
 // Pushed implements transfer.Policy.
-func (g *Guard) Pushed(ctx context.Context, namespace string, stored blob.Info) {
-	if scope := peer.ScopeFrom(ctx); scope != nil {
-		g.uploadsOf(scope).Add(stored.Digest, stored.Size)
-	} else if namespace != "" {
-		g.uploads.AddCopy(namespace, stored.Digest, stored.Size)
+func (g *Guard) Pushed(from transfer.Origin, stored blob.Info) {
+	if from.Worker != nil {
+		g.uploadsOf(from.Worker).Add(stored.Digest, stored.Size)
+	} else if from.Namespace != "" {
+		g.uploads.AddCopy(from.Namespace, stored.Digest, stored.Size)
 	}
 }
 

@@ -22,8 +22,6 @@ type Blobs interface {
 const (
 	// maxPiece is the size of a piece in bytes, before it is sealed. Every cluster accepts blobs of 16 MiB.
 	maxPiece = 15 << 20
-	// pieceWithin limits the time for putting or getting one piece.
-	pieceWithin = 2 * time.Minute
 	// pieceOwner separates pieces from the records that have the same key.
 	pieceOwner = "code"
 	// CodeAge is the time within which CodeStore.Save has put each blob that it returns. A remembered list can consist of
@@ -65,8 +63,6 @@ func (p pieces) put(ctx context.Context, write func(io.Writer) error) (list []st
 		} else {
 			piece = bytes.Clone(piece)
 		}
-		ctx, cancel := context.WithTimeout(ctx, pieceWithin)
-		defer cancel()
 		digest, err := p.blobs.Put(ctx, piece)
 		list = append(list, digest)
 		return err
@@ -94,8 +90,6 @@ func (p pieces) get(ctx context.Context, list []string, read func(io.Reader) err
 		if rest.Len() > 0 || len(list) == 0 {
 			return rest.Read(b)
 		}
-		ctx, cancel := context.WithTimeout(ctx, pieceWithin)
-		defer cancel()
 		piece, err := p.blobs.Get(ctx, list[0])
 		if err == nil && p.key != nil {
 			piece, err = p.key.Open(piece, pieceOwner)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"time"
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/taskfiles"
@@ -17,12 +16,8 @@ type Files interface {
 	Ensure(ctx context.Context, digest string) error
 }
 
-const (
-	// fetchTries is the number of tries to fetch a file. With their pauses, they last for about 20 s.
-	fetchTries = 9
-	// slowestTransfer is the rate, in bytes per second, below which the replication of a file starts over.
-	slowestTransfer = 1 << 20
-)
+// fetchTries is the number of tries to fetch a file. With their pauses, they last for about 30 s.
+const fetchTries = 10
 
 // patientFiles retries fetches, so that a restart of the servers fails no task.
 type patientFiles struct{ Files }
@@ -75,23 +70,19 @@ func (w *Worker) storeFiles(ctx context.Context, j *job) bool {
 	o := j.outcome
 	j.files.Finish(ctx, o)
 	for _, f := range o.Artifacts.Files {
-		if !w.replicate(ctx, j, f.Digest, f.Size) {
+		if !w.replicate(ctx, j, f.Digest) {
 			return false
 		}
 		j.blobs = append(j.blobs, f.Digest)
 	}
 	if o.Layer != "" {
-		return w.replicate(ctx, j, o.Layer, 0)
+		return w.replicate(ctx, j, o.Layer)
 	}
 	return ctx.Err() == nil
 }
 
-func (w *Worker) replicate(ctx context.Context, j *job, digest string, size int64) bool {
-	return w.retryStore(ctx, j, func() error {
-		ctx, cancel := context.WithTimeout(ctx, storeWithin+time.Duration(size/slowestTransfer)*time.Second)
-		defer cancel()
-		return w.cfg.Files.Ensure(ctx, digest)
-	})
+func (w *Worker) replicate(ctx context.Context, j *job, digest string) bool {
+	return w.retryStore(ctx, j, func() error { return w.cfg.Files.Ensure(ctx, digest) })
 }
 
 // storeStdout stores a long stdout as a blob. It returns false if ctx has ended.

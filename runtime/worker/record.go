@@ -133,7 +133,7 @@ func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.O
 	if bytes.Equal(base, j.recordBase.plain) {
 		r.Base = j.recordBase.digest
 	} else if base != nil {
-		if r.Base, err = put(ctx, rs.cfg.Blobs, keys.SealBase(base, j.call.String())); err != nil {
+		if r.Base, err = rs.cfg.Blobs.Put(ctx, keys.SealBase(base, j.call.String())); err != nil {
 			return nil, err
 		}
 	}
@@ -143,7 +143,7 @@ func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.O
 		}
 	}
 	if len(r.Data) > queue.MaxInlineRecord {
-		if r.Blob, err = put(ctx, rs.cfg.Blobs, r.Data); err != nil {
+		if r.Blob, err = rs.cfg.Blobs.Put(ctx, r.Data); err != nil {
 			return nil, err
 		}
 		r.Data = nil
@@ -189,11 +189,14 @@ func (rs *recordStore) store(ctx, life context.Context, j *job) bool {
 	return err == nil || ctx.Err() == nil
 }
 
+// lateRecordWithin ends the storing of a record for which no task waits any more.
+const lateRecordWithin = 30 * time.Second
+
 // sealFailed returns the record of a failed attempt, or nil if that takes long. The code is then still stored, for later failures.
 func (rs *recordStore) sealFailed(life context.Context, j *job, plain []byte) *queue.OpaqueRecord {
 	sealed := make(chan *queue.OpaqueRecord, 1)
 	rs.slow.Go(func() {
-		ctx, cancel := context.WithTimeout(life, storeWithin)
+		ctx, cancel := context.WithTimeout(life, lateRecordWithin)
 		defer cancel()
 		r, err := rs.seal(ctx, j, plain)
 		if err != nil {

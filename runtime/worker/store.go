@@ -10,8 +10,6 @@ import (
 )
 
 const (
-	// storeWithin is the time limit of one attempt to store a blob.
-	storeWithin = 30 * time.Second
 	// The pause before a failed attempt is repeated grows from firstOffer to the last
 	// value.
 	firstOffer = 100 * time.Millisecond
@@ -72,7 +70,7 @@ func (w *Worker) storeResult(ctx context.Context, j *job) bool {
 // putWithRetries stores a value of a job, and tries until ctx ends.
 func (w *Worker) putWithRetries(ctx context.Context, j *job, value []byte) (digest string, ok bool) {
 	ok = w.retryStore(ctx, j, func() (err error) {
-		digest, err = put(ctx, w.cfg.Blobs, value)
+		digest, err = w.cfg.Blobs.Put(ctx, value)
 		return err
 	})
 	return digest, ok
@@ -94,19 +92,13 @@ func (w *Worker) retryStore(ctx context.Context, j *job, store func() error) boo
 	}
 }
 
-func put(ctx context.Context, blobs Blobs, value []byte) (digest string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, storeWithin)
-	defer cancel()
-	return blobs.Put(ctx, value)
-}
-
 // storeLog stores a long log as a blob. If that fails, the outcome only contains the end
 // of the log.
 func (w *Worker) storeLog(ctx context.Context, j *job) {
 	if !j.longLog() {
 		return
 	}
-	digest, err := put(ctx, w.cfg.Blobs, j.log)
+	digest, err := w.cfg.Blobs.Put(ctx, j.log)
 	if err != nil {
 		w.log.Warn("failed to store a long log", "task_id", j.id.String(), "error", err)
 		return

@@ -1,4 +1,5 @@
-// Package transfer copies blobs between nodes.
+// Package transfer copies blobs between nodes. A transfer has no time limit: it ends with its context, or with its
+// connection if the other node falls silent.
 package transfer
 
 import (
@@ -37,34 +38,46 @@ type Policy interface {
 	CanFetch(ctx context.Context, digest string) bool
 	// AdmitPush returns an error if the node may store no further blob.
 	AdmitPush(ctx context.Context) error
-	// Pushed records a stored blob, with the namespace that the node has named, if any.
-	Pushed(ctx context.Context, namespace string, stored blob.Info)
+	// Pushed records a stored blob.
+	Pushed(from Origin, stored blob.Info)
 }
+
+// Origin says who has brought a blob into the cluster. It travels with each copy, so that a majority knows it.
+type Origin struct {
+	Namespace string      `json:"namespace,omitempty"` // that has uploaded it
+	Worker    *peer.Scope `json:"worker,omitempty"`    // set for a worker with a limited certificate
+}
+
+// originKey is the key of the Origin in the context of a server that passes a blob on.
+type originKey struct{}
 
 // Others implements blob.Peers.
 func (p *Peers) Others() []string { return p.Addrs() }
 
-// Need implements blob.Peers.
-func (p *Peers) Need(others int) int {
-	if p.Votes() {
-		return (others + 1) / 2 // together with this node
-	}
-	return others/2 + 1
-}
+// Voter implements blob.Peers.
+func (p *Peers) Voter() bool { return p.Votes != nil && p.Votes() }
 
-// header is the first frame of a stream, with the request.
+// header is the first frame of a stream, with the request. A verdict is an empty frame, or the text of an error.
+//
+//	fetch  → header  ← verdict, content
+//	push   → header  ← verdict or alreadyStored  → content, unless it is stored  ← verdict
 type header struct {
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"` // of the blob to push
 	Push   bool   `json:"push"`
-	// Namespace has uploaded the blob to push.
-	Namespace string `json:"namespace,omitempty"`
+	PassOn bool   `json:"pass_on,omitempty"` // the last verdict waits until a majority has the blob
+	Origin
 }
+
+// alreadyStored spares the sender the content, for example if it repeats a push whose verdict was lost.
+const alreadyStored = "="
 
 // Push implements blob.Peers.
 func (p *Peers) Push(ctx context.Context, addr, digest string, size int64, r io.Reader) error {
-	h := header{Digest: digest, Size: size, Push: true}
-	if p.Namespace != nil {
+	h := header{Digest: digest, Size: size, Push: true, PassOn: !p.Voter()}
+	if from, ok := ctx.Value(originKey{}).(Origin); ok {
+		h.Origin = from
+	} else if p.Namespace != nil {
 		h.Namespace = p.Namespace(ctx)
 	}
 	s, err := p.open(ctx, addr, h)
@@ -73,20 +86,29 @@ func (p *Peers) Push(ctx context.Context, addr, digest string, size int64, r io.
 	}
 	defer func() { _ = s.Close() }()
 	defer closeWithContext(ctx, s)()
-	if err := sendAll(s, r); err != nil {
-		return err
-	}
-	if ctx.Err() != nil { // a new deadline would replace that of closeWithContext
-		return ctx.Err()
-	}
-	answer, err := recvWithin(s, syncWithin, nil)
-	if err != nil {
-		return err
-	}
-	if len(answer) > 0 {
-		return fmt.Errorf("%s: %s", addr, answer)
+	if err := push(s, r); err != nil {
+		return fmt.Errorf("push to %s: %w", addr, err)
 	}
 	return nil
+}
+
+func push(s peer.Stream, content io.Reader) error {
+	answer, err := s.Recv()
+	switch {
+	case err != nil:
+		return err
+	case len(answer) == 0:
+		if err := sendAll(s, content); err != nil {
+			return err
+		}
+	case string(answer) != alreadyStored:
+		return errors.New(string(answer))
+	}
+	answer, err = s.Recv()
+	if err == nil && len(answer) > 0 {
+		return errors.New(string(answer))
+	}
+	return err
 }
 
 // Fetch implements blob.Peers.
@@ -96,7 +118,7 @@ func (p *Peers) Fetch(ctx context.Context, addr, digest string) (io.ReadCloser, 
 		return nil, err
 	}
 	free := closeWithContext(ctx, s)
-	answer, err := recvWithin(s, pieceWithin, nil)
+	answer, err := s.Recv()
 	if err == nil && len(answer) > 0 {
 		err = fmt.Errorf("%w: %s: %s", blob.ErrNotFound, addr, answer)
 	}
@@ -118,7 +140,7 @@ func closeWithContext(ctx context.Context, s peer.Stream) (free func() bool) {
 }
 
 func (p *Peers) open(ctx context.Context, addr string, h header) (peer.Stream, error) {
-	s, err := p.Net.Dial(ctx, addr, Kind)
+	s, err := p.Net.DialBulk(ctx, addr, Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +156,7 @@ func (p *Peers) open(ctx context.Context, addr string, h header) (peer.Stream, e
 }
 
 // Serve answers a stream from another node. limit is the largest size of a pushed blob.
-func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64, policy Policy) {
+func Serve(ctx context.Context, s peer.Stream, blobs *blob.Replicator, limit int64, policy Policy) {
 	defer func() { _ = s.Close() }()
 	head, err := s.Recv()
 	if err != nil {
@@ -146,16 +168,16 @@ func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64, p
 		return
 	}
 	if h.Push {
-		_ = s.Send(refusal(store(ctx, s, &h, local, limit, policy)))
+		_ = s.Send(verdict(store(ctx, s, &h, blobs, limit, policy)))
 		return
 	}
 	if !policy.CanFetch(ctx, h.Digest) { // whether it exists or not
 		_ = s.Send([]byte("the certificate of this worker gives no access to the blob"))
 		return
 	}
-	f, _, err := local.Verified(h.Digest)
+	f, _, err := blobs.Local.Verified(h.Digest)
 	if err != nil {
-		_ = s.Send(refusal(err))
+		_ = s.Send(verdict(err))
 		return
 	}
 	defer f.Close()
@@ -164,18 +186,60 @@ func Serve(ctx context.Context, s peer.Stream, local *blob.Store, limit int64, p
 	}
 }
 
-func store(ctx context.Context, s peer.Stream, h *header, local *blob.Store, limit int64, policy Policy) error {
+// store serves a push, up to its last verdict.
+func store(ctx context.Context, s peer.Stream, h *header, blobs *blob.Replicator, limit int64, policy Policy) error {
+	if h.Size > limit {
+		return blob.ErrTooLarge
+	}
+	if h.PassOn && !blobs.Voter() {
+		return errors.New("this server has no vote")
+	}
 	if err := policy.AdmitPush(ctx); err != nil {
 		return err
 	}
-	info, err := local.Put(ctx, &reader{s: s}, h.Digest, limit)
-	if err == nil {
-		policy.Pushed(ctx, h.Namespace, info)
+	if scope := peer.ScopeFrom(ctx); scope != nil {
+		h.Origin = Origin{Worker: scope} // whatever it claims
 	}
-	return err
+	// Pushing a blob gives the right to read it, so whoever lacks that right must prove that it has the content.
+	info, err := receive(ctx, s, h.Digest, blobs.Local, limit, policy.CanFetch(ctx, h.Digest))
+	if err != nil {
+		return err
+	}
+	policy.Pushed(h.Origin, info)
+	if !h.PassOn {
+		return nil
+	}
+	return blobs.Ensure(context.WithValue(ctx, originKey{}, h.Origin), info.Digest)
 }
 
-func refusal(err error) []byte {
+// receive stores the content of a push. With maySkip, an intact copy in the store is enough.
+func receive(ctx context.Context, s peer.Stream, digest string, local *blob.Store, limit int64, maySkip bool) (blob.Info, error) {
+	if maySkip && local.Touch(digest) == nil && isIntact(local, digest) {
+		info, err := local.Stat(digest)
+		return info, errors.Join(err, s.Send([]byte(alreadyStored)))
+	}
+	if err := s.Send(nil); err != nil {
+		return blob.Info{}, err
+	}
+	content := &reader{s: s}
+	info, err := local.Put(ctx, content, digest, limit)
+	if err != nil {
+		_, _ = io.CopyN(io.Discard, content, limit) // the sender reads the verdict only after its last frame
+	}
+	return info, err
+}
+
+func isIntact(local *blob.Store, digest string) bool {
+	f, _, err := local.Verified(digest)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	_, err = io.Copy(io.Discard, f)
+	return err == nil
+}
+
+func verdict(err error) []byte {
 	if err == nil {
 		return nil
 	}
@@ -188,40 +252,17 @@ func sendAll(s peer.Stream, r io.Reader) error {
 	for {
 		n, err := io.ReadFull(r, buf)
 		if n > 0 {
-			if err := sendSoon(s, buf[:n]); err != nil {
+			if err := s.Send(buf[:n]); err != nil {
 				return err
 			}
 		}
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return sendSoon(s, nil)
+			return s.Send(nil)
 		}
 		if err != nil {
 			return err
 		}
 	}
-}
-
-// The connection of a peer survives frames that it could not write within a second,
-// for example because a node was suspended. So a stream can lose a frame, and these
-// time limits end the wait for it. pieceWithin is the limit for one frame, syncWithin
-// for the receiver to write the whole blob to its disk.
-const (
-	pieceWithin = 10 * time.Second
-	syncWithin  = 20 * time.Second
-)
-
-func recvWithin(s peer.Stream, limit time.Duration, buf []byte) ([]byte, error) {
-	if err := s.SetReadDeadline(time.Now().Add(limit)); err != nil {
-		return nil, err
-	}
-	return s.RecvInto(buf)
-}
-
-func sendSoon(s peer.Stream, frame []byte) error {
-	if err := s.SetWriteDeadline(time.Now().Add(pieceWithin)); err != nil {
-		return err
-	}
-	return s.Send(frame)
 }
 
 // reader reads what sendAll has sent.
@@ -239,7 +280,7 @@ func (r *reader) Read(p []byte) (int, error) {
 		if r.done {
 			return 0, io.EOF
 		}
-		frame, err := recvWithin(r.s, pieceWithin, r.frame)
+		frame, err := r.s.RecvInto(r.frame)
 		if err != nil {
 			return 0, fmt.Errorf("read the blob stream: %w", err)
 		}
