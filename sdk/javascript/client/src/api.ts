@@ -1151,7 +1151,7 @@ export interface Problem {
   title: string;
   status: number;
   detail?: string;
-  code: "already_ended" | "ambiguous_id" | "bad_request" | "busy" | "choice_required" | "conflict" | "digest_mismatch" | "disk_full" | "duplicate" | "exists" | "forbidden" | "forbidden_host" | "forbidden_origin" | "header_too_large" | "idempotency_conflict" | "idempotency_full" | "internal" | "invalid_field" | "invalid_json" | "invalid_module" | "method_not_allowed" | "missing_parts" | "module_in_use" | "module_not_found" | "module_stopped" | "name_taken" | "namespace_stopped" | "no_leader" | "no_role" | "no_route" | "no_secrets_key" | "not_a_number" | "not_assigned" | "not_found" | "pool_not_found" | "pool_too_small" | "provider_failed" | "quota_exceeded" | "running" | "session_ended" | "settings_full" | "signin_failed" | "stage_expired" | "task_not_found" | "throttle_full" | "throttled" | "timeout" | "too_large" | "too_many_queues" | "too_many_schedules" | "too_many_webhooks" | "unauthorized" | "unknown_outcome" | "unsupported" | "unsupported_media_type" | "version";
+  code: "already_ended" | "ambiguous_id" | "bad_request" | "busy" | "choice_required" | "conflict" | "digest_mismatch" | "disk_full" | "duplicate" | "exists" | "forbidden" | "forbidden_host" | "forbidden_origin" | "header_too_large" | "idempotency_conflict" | "idempotency_full" | "internal" | "invalid_field" | "invalid_json" | "invalid_module" | "memory_full" | "method_not_allowed" | "missing_parts" | "module_in_use" | "module_not_found" | "module_stopped" | "name_taken" | "namespace_stopped" | "no_leader" | "no_role" | "no_route" | "no_secrets_key" | "not_a_number" | "not_assigned" | "not_found" | "pool_not_found" | "pool_too_small" | "provider_failed" | "quota_exceeded" | "running" | "session_ended" | "settings_full" | "signin_failed" | "stage_expired" | "task_not_found" | "throttle_full" | "throttled" | "timeout" | "too_large" | "too_many_queues" | "too_many_schedules" | "too_many_webhooks" | "unauthorized" | "unknown_outcome" | "unsupported" | "unsupported_media_type" | "version";
   /** `field` is the path of the invalid field. `line` is the number of the call in a batch, counted from 1. */
   field?: string;
   line?: number;
@@ -2165,7 +2165,7 @@ export interface Task {
   queue: string;
   priority: number;
   state: "pending" | "received" | "started" | "retry" | "success" | "failure" | "revoked" | "skipped" | "upstream_failed" | "deferred" | "removed";
-  /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "paused run", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs", or "signal NAME, NAME". */
+  /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "paused run", "paused cluster", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs", or "signal NAME, NAME". */
   waits_for?: string;
   /** `waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor. */
   waits_until?: Time;
@@ -3140,6 +3140,8 @@ export interface Endpoints {
   "POST /v1/restore/check": { body: RestoreCheck; response: RestoreMissing };
   /** Restore a backup */
   "POST /v1/restore": { body: Restore; response: void };
+  /** Resume a restored cluster */
+  "POST /v1/cluster/resume": { response: void };
   /** Get this API description */
   "GET /openapi.json": { response: unknown };
 }
