@@ -172,6 +172,14 @@ large-file: python page ## send a file of 200 MiB through a cluster, and check t
 partitions: python page ## run the long forms of the tests that cut the network (needs root)
 	@$(LONG) -run TestPartitioned ./test/e2e
 
+.PHONY: bad-networks
+bad-networks: python page ## count the starts of tasks while links, servers and workers fail; ONLY selects events (needs root, pip and PostgreSQL)
+	@$(LONG) -run 'TestRunningTasksSurvive/$(ONLY)' ./test/network
+
+.PHONY: backlog
+backlog: python page ## fill a server that has 2 GiB with tasks, until it refuses them (needs root)
+	@$(LONG) -run TestBacklog ./test/e2e
+
 .PHONY: power-cuts
 power-cuts: python page ## run the long forms of the tests that cut the power of a disk (needs root)
 	@$(LONG) -p 1 -run TestPowerLoss ./test/e2e ./cluster/store

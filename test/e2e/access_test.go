@@ -81,7 +81,7 @@ func TestAccess(t *testing.T) {
 func newAccessTest(t *testing.T) *accessTest {
 	t.Helper()
 	n := inprocess.Start(t, "--auth", "token", "--secrets-key-file", hookKey(t))
-	shareToken(t, []*testnode.Node{n})
+	testnode.ShareToken(t, []*testnode.Node{n})
 	a := &accessTest{t: t, node: n, tokens: map[string]string{}, missing: accessObjects{name: "nobody", task: "01a20fe4-12b2-7d1b-8009-0f2af43be450", run: "01a20fe4-12b2-7d1b-8009-0f2a00000000",
 		backfill: "01a20fe4-12b2-7d1b-8009-0f2af43be451", token: "0123456789abcdef", blob: digest([]byte("missing")), result: digest([]byte("missing, too"))}}
 	a.own, a.foreign = a.fill("mine", "own", "plain"), a.fill("theirs", "zebra", secretText)

@@ -17,7 +17,7 @@ import (
 func TestAudit(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t, "--auth", "token")
-	shareToken(t, []*testnode.Node{n})
+	testnode.ShareToken(t, []*testnode.Node{n})
 	testnode.Push(t, n.Client().WithNamespace("mine"), guests.Echo)
 	a := &accessTest{t: t, node: n}
 	ann, bob := "Authorization: Bearer "+a.createToken("ann", "namespace_admin", "mine").text, "Authorization: Bearer "+a.createToken("bob", "namespace_admin", "theirs").text

@@ -278,7 +278,7 @@ func TestRestore_withReplaceKeepsTokensAndAuditLog(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t, "--auth", "token", "--role", "server")
 	nodes, a := []*testnode.Node{n}, &accessTest{t: t, node: n}
-	shareToken(t, nodes)
+	testnode.ShareToken(t, nodes)
 	leaked := a.createToken("leaked", "viewer", "default")
 	file := filepath.Join(t.TempDir(), "windrow.backup")
 	mustCLI(t, nodes, "cluster", "backup", file)

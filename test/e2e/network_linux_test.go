@@ -36,7 +36,7 @@ func newSelfHosted(t *testing.T, workers int, flags ...string) *selfHosted {
 	}
 	h.Cluster = testnode.Of(t, machine(1), machine(2), machine(3))
 	h.Found(flags...)
-	shareToken(t, h.Nodes)
+	testnode.ShareToken(t, h.Nodes)
 	for i := range workers {
 		h.Join(machine(4 + i))
 	}

@@ -100,7 +100,7 @@ func TestSignIn_worksOnAllServersUntilRevoked(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
 	c := inprocess.NewCluster(t, 3, signInFlags(t, provider)...)
-	shareToken(t, c.Nodes)
+	testnode.ShareToken(t, c.Nodes)
 	admin := c.Nodes[0].Client()
 	provider.SignIn(personOf("ann@example.com", "sales-team", "others"), nil)
 	ann := newBrowser(t)
@@ -155,7 +155,7 @@ func TestSignIn_verifiesWhoAnswers(t *testing.T) {
 	t.Parallel()
 	provider := testservice.NewSignInProvider(t)
 	n := inprocess.Start(t, signInFlags(t, provider)...)
-	shareToken(t, []*testnode.Node{n})
+	testnode.ShareToken(t, []*testnode.Node{n})
 	put := n.Do("PUT", "/v1/workflows/buy?namespace=sales", strings.NewReader(`{"tasks":{"ask":{"approve":{"subject":"Buy it?","assignees":["ann@example.com"]}}}}`), "Content-Type: application/json")
 	run, err := n.Client().WithNamespace("sales").Workflows.Start(t.Context(), "buy", wire.WorkflowStart{})
 	if err != nil {
@@ -399,7 +399,7 @@ func TestSignIn_ofTheCommandLine(t *testing.T) {
 func TestSignIn_withoutItsProvider(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t, "--auth", "token", "--oidc-issuer", "http://127.0.0.1:1", "--oidc-client-id", "x", "--oidc-roles", "*=viewer:*")
-	shareToken(t, []*testnode.Node{n})
+	testnode.ShareToken(t, []*testnode.Node{n})
 	testnode.Push(t, n.Client(), guests.Echo)
 	testnode.Poll(t, "a warning", func() error {
 		if !strings.Contains(n.Log(), "people cannot sign in") {

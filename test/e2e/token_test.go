@@ -113,7 +113,7 @@ func TestToken_configuredBeforeTheFirstStart(t *testing.T) {
 func TestToken_endsWithItsCreator(t *testing.T) {
 	t.Parallel()
 	n := inprocess.Start(t, "--auth", "token", "--role", "server")
-	shareToken(t, []*testnode.Node{n})
+	testnode.ShareToken(t, []*testnode.Node{n})
 	create := func(by, name, more string) (header string, k wire.Token, status int) {
 		text := windrow.NewToken()
 		a := n.Do("POST", "/v1/tokens", strings.NewReader(`{"token":"`+text+`","name":"`+name+`","role":"namespace_admin","namespaces":["team"]`+more+`}`),
@@ -150,37 +150,12 @@ func TestToken_endsWithItsCreator(t *testing.T) {
 	}
 }
 
-// shareToken gives the administrator's token, which the first leader has created, to the clients
-// of all nodes.
-func shareToken(t *testing.T, nodes []*testnode.Node) {
-	t.Helper()
-	testnode.Poll(t, "the administrator's token", func() error {
-		for _, n := range nodes {
-			b, err := os.ReadFile(filepath.Join(n.DataDir(), "admin.token"))
-			if err != nil {
-				continue
-			}
-			for _, n := range nodes {
-				n.Token = strings.TrimSpace(string(b))
-			}
-			return nil
-		}
-		return errors.New("no server has one")
-	})
-	for _, n := range nodes {
-		testnode.Poll(t, "the token to have reached all", func() error {
-			_, err := n.Impatient().Cluster.Get(context.Background())
-			return err
-		})
-	}
-}
-
 // TestToken_revocationWorksOnEveryNode revokes a token while each node of a cluster has an open
 // stream and a waiting request with it. All must end within a second, and new requests fail.
 func TestToken_revocationWorksOnEveryNode(t *testing.T) {
 	t.Parallel()
 	c := inprocess.NewCluster(t, 3, "--auth", "token")
-	shareToken(t, c.Nodes)
+	testnode.ShareToken(t, c.Nodes)
 	admin := c.Nodes[0].Client()
 	testnode.Push(t, admin, guests.Echo)
 	task, err := admin.Tasks.Submit(t.Context(), wire.Call{Task: "echo.main", Countdown: windrow.After(time.Hour)})

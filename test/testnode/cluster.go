@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -221,4 +223,29 @@ func (c *Cluster) WaitCaughtUp(n *Node) {
 		}
 		return nil
 	})
+}
+
+// ShareToken gives the administrator's token, which the first leader has created, to the clients
+// of all nodes.
+func ShareToken(t testing.TB, nodes []*Node) {
+	t.Helper()
+	Poll(t, "the administrator's token", func() error {
+		for _, n := range nodes {
+			b, err := os.ReadFile(filepath.Join(n.DataDir(), "admin.token"))
+			if err != nil {
+				continue
+			}
+			for _, n := range nodes {
+				n.Token = strings.TrimSpace(string(b))
+			}
+			return nil
+		}
+		return errors.New("no server has one")
+	})
+	for _, n := range nodes {
+		Poll(t, "the token to have reached all", func() error {
+			_, err := n.Impatient().Cluster.Get(context.Background())
+			return err
+		})
+	}
 }

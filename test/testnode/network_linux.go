@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -104,26 +105,48 @@ func (w *Network) dial(ctx context.Context, network, addr string) (net.Conn, err
 	if host == 0 {
 		return nil, fmt.Errorf("%s is nobody's address", addr)
 	}
-	runtime.LockOSThread()
-	home, err := os.Open(fmt.Sprintf("/proc/self/task/%d/ns/net", unix.Gettid()))
+	var conn net.Conn
+	err := w.inside(host, func() (err error) {
+		conn, err = (&net.Dialer{}).DialContext(ctx, network, addr)
+		return err
+	})
+	return conn, err
+}
+
+// Listen lets the test itself listen on a port of a host, until it ends.
+func (w *Network) Listen(host, port int) (ln net.Listener) {
+	w.t.Helper()
+	err := w.inside(host, func() (err error) {
+		ln, err = net.Listen("tcp", net.JoinHostPort(w.IP(host), strconv.Itoa(port)))
+		return err
+	})
 	if err != nil {
-		runtime.UnlockOSThread()
-		return nil, err
+		w.t.Fatal(err)
 	}
-	defer home.Close()
+	w.t.Cleanup(func() { _ = ln.Close() })
+	return ln
+}
+
+// inside calls open in the namespace of a host, or of the switch for 0. What it opens stays in that namespace.
+func (w *Network) inside(host int, open func() error) error {
 	there, err := os.Open(filepath.Join("/run/netns", w.name(host)))
 	if err != nil {
-		runtime.UnlockOSThread()
-		return nil, err
+		return err
 	}
 	defer there.Close()
-	if err := unix.Setns(int(there.Fd()), unix.CLONE_NEWNET); err != nil {
+	runtime.LockOSThread()
+	home, err := os.Open("/proc/thread-self/ns/net")
+	if err == nil {
+		defer home.Close()
+		err = unix.Setns(int(there.Fd()), unix.CLONE_NEWNET)
+	}
+	if err != nil {
 		runtime.UnlockOSThread()
-		return nil, fmt.Errorf("enter %s: %w", w.name(host), err)
+		return fmt.Errorf("enter %s: %w", w.name(host), err)
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, network, addr)
+	err = open()
 	if back := unix.Setns(int(home.Fd()), unix.CLONE_NEWNET); back == nil {
-		runtime.UnlockOSThread() // otherwise the thread would end with the goroutine
+		runtime.UnlockOSThread() // otherwise the thread ends with the goroutine
 	}
-	return conn, err
+	return err
 }
