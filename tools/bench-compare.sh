@@ -17,7 +17,7 @@ if [ ! -x "$base" ]; then
 	git archive "$commit" | tar -x -C "$source"
 	echo "building windrowd of $commit"
 	# Its own Makefile applies its own patches for wazero.
-	GOFLAGS='' make -C "$source" VERSION="$commit" programs
+	GOFLAGS='' GOWORK=off make -C "$source" VERSION="$commit" programs
 	mkdir -p "$(dirname "$base")"
 	mv "$source/bin/windrowd" "$base"
 fi

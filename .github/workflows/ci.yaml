@@ -1,4 +1,4 @@
-# Runs the same checks as `make ci`.
+# Runs the same checks as `make ci`, as parallel jobs.
 name: CI
 
 on:
@@ -12,6 +12,10 @@ permissions:
 
 jobs:
   checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [test, browser, celery, race, lint]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # As root on Debian, .ci/run installs what the tests need, and skips nothing. The tests create
@@ -27,4 +31,4 @@ jobs:
         with:
           node-version: 20
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}

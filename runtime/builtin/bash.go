@@ -1,41 +1,41 @@
 package builtin
 
 import (
-	_ "embed"
+	"bytes"
+	"compress/gzip"
+	"embed"
+	"errors"
 	"fmt"
-
-	"github.com/klauspost/compress/zstd"
+	"io"
+	"sync"
 
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// bash is the shell of the task windrow.bash. bash/build.sh compiles it.
+// dist has the shell of the task windrow.bash, once make has run bash/build.sh.
 //
-//go:embed bash.wasm.zst
-var bash []byte
+//go:embed dist
+var dist embed.FS
 
 // Bash returns the Wasm module with the shell. The caller should not keep it, because it is
 // several times larger than the compressed one.
 func Bash() ([]byte, error) {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1))
+	packed, err := dist.ReadFile("dist/bash.wasm.gz")
+	if err != nil {
+		return nil, errors.New("this program was built without the shell: build it with make")
+	}
+	r, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return nil, fmt.Errorf("decompress the shell: %w", err)
 	}
-	defer d.Close()
-	wasm, err := d.DecodeAll(bash, nil)
-	if err != nil {
-		return nil, fmt.Errorf("decompress the shell: %w", err)
-	}
-	return wasm, nil
+	return io.ReadAll(r)
 }
 
-// bashDigest is the SHA-256 of the uncompressed module.
-//
-//go:embed bash.digest
-var bashDigest string
-
 // BashDigest returns the digest of the module with the shell.
-func BashDigest() string { return "sha256:" + bashDigest }
+var BashDigest = sync.OnceValue(func() string {
+	sum, _ := dist.ReadFile("dist/bash.digest") // Bash reports that it is missing
+	return "sha256:" + string(sum)
+})
 
 // Program returns the digest of the Wasm module that runs a built-in task on this node. It
 // reports false for all other tasks, which are functions of their own module.

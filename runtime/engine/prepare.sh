@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Writes a copy of wazero with our patches to bin/engine/, and the files with which Go uses that copy. make runs it when needed.
+# Writes a copy of wazero with our patches to bin/engine/, and a go.work with which all Go tools use that copy. make runs it when needed.
 # With -testdata, the copy also has the 70 MB that wazero's tests read.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-export GOFLAGS= LC_ALL=C
+export GOFLAGS= GOWORK=off LC_ALL=C
 module=github.com/tetratelabs/wazero
 out=bin/engine
 patches=("$PWD"/runtime/engine/*.patch)
@@ -25,10 +25,16 @@ package version
 func init() { version = "$version+$(cat "${patches[@]}" | cksum | cut -d' ' -f1)" }
 END
 
-# An overlay for go.mod leaves the other Go modules of the repository alone. The flag -modfile would not.
-cp go.mod $out/go.mod.patched
-echo "replace $module => ./$out/wazero" >>$out/go.mod.patched
-echo "{\"Replace\": {\"$PWD/go.mod\": \"$PWD/$out/go.mod.patched\"}}" >$out/overlay.json
-flag=-overlay=$PWD/$out/overlay.json
-[[ $flag != *' '* ]] || flag="'$flag'"
-echo "ENGINEFLAGS := $flag" >$out/flags.mk
+cat >go.work <<END
+// make writes this file, so that editors and Go's commands use wazero with our patches.
+go $(go list -m -f '{{.GoVersion}}')
+
+use (
+	.
+	./runtime/builtin/bash
+	./sdk
+)
+
+replace $module => ./$out/wazero
+END
+touch $out/ready.mk

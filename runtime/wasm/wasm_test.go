@@ -107,7 +107,8 @@ func TestOpcodes_longOnesHaveNoImmediates(t *testing.T) {
 
 // TestDecode_agreesWithTheSpecification reads the test suite of Wasm 2.0, which wazero's Go module contains.
 func TestDecode_agreesWithTheSpecification(t *testing.T) {
-	list := exec.CommandContext(t.Context(), "go", "list", "-overlay=", "-m", "-f", "{{.Dir}}", "github.com/tetratelabs/wazero")
+	list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "github.com/tetratelabs/wazero")
+	list.Env = append(os.Environ(), "GOWORK=off") // our copy lacks the test data
 	root, err := list.Output()
 	if err != nil {
 		t.Fatal(err)

@@ -49,7 +49,7 @@ func buildCommit(t *testing.T, commit string) string {
 		{"make", "-C", source, "VERSION=" + commit, "programs"}, // it applies its own patches to wazero
 	} {
 		command := exec.CommandContext(t.Context(), args[0], args[1:]...)
-		command.Env = append(os.Environ(), "GOFLAGS=", "MAKEFLAGS=")
+		command.Env = append(os.Environ(), "GOFLAGS=", "GOWORK=off", "MAKEFLAGS=")
 		if out, err := command.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v. In a shallow clone, run git fetch --unshallow first.\n%s", args, err, out)
 		}

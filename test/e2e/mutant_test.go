@@ -192,11 +192,7 @@ func (m *mutant) run(t *testing.T, root string) (out string, failed bool) {
 	changed := m.write(t, root)
 	name, pkg, beside := strings.Cut(m.test, " ")
 	args := []string{"test", "-count=1", "-timeout", "15m", "-run", "^(" + name + ")$"}
-	if strings.HasSuffix(changed, ".mod") { // the test itself contains nodes, too
-		args = append(args, "-modfile", changed)
-	} else {
-		args = append(args, "-overlay", changed)
-	}
+	args = append(args, "-overlay", changed) // the test itself contains nodes, too
 	if beside {
 		args = append(args, strings.Fields(pkg)...)
 	}
@@ -248,17 +244,7 @@ func (m *mutant) writeModule(t *testing.T, root, dir, module string) string {
 		}
 		testnode.CopyReplacing(t, path, path, c.old, c.new)
 	}
-	for _, name := range []string{"go.mod", "go.sum"} {
-		b, err := os.ReadFile(testnode.NewOverlay(t).Path(name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if name == "go.mod" {
-			b = append(b, "\nreplace "+module+" => "+to+"\n"...)
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return filepath.Join(dir, "go.mod")
+	overlay := testnode.NewOverlay(t)
+	overlay.Replace("go.work", "\nreplace ", "\nreplace "+module+" => "+to+"\nreplace ")
+	return overlay.Write()
 }

@@ -13,8 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/klauspost/compress/zstd"
-
+	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/durable/unwind"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/runtime/language"
@@ -128,9 +127,7 @@ func shippedCode(t *testing.T) map[string][]byte {
 			add(filepath.Base(wheel)+"/"+name, m, err)
 		}
 	}
-	decoder, _ := zstd.NewReader(nil) // it has no options
-	defer decoder.Close()
-	shell, unpackErr := decoder.DecodeAll(readFile(t, "../../runtime/builtin/bash.wasm.zst"), nil)
+	shell, unpackErr := builtin.Bash()
 	m, err := module.Prepare(shell)
 	add("bash", m, errors.Join(unpackErr, err))
 	return all

@@ -33,7 +33,7 @@ func TestReadme_namesExistingEvidence(t *testing.T) {
 			t.Errorf("name a test, a make target or a measurement for this claim: %s", text)
 		}
 	}
-	makefile := read(t, filepath.Join(root, "Makefile"))
+	makefile := read(t, filepath.Join(root, "Makefile")) + read(t, filepath.Join(root, "test", "suites.mk"))
 	for _, m := range namedTarget.FindAllStringSubmatch(readme, -1) {
 		if !strings.Contains(makefile, "\n"+m[1]+":") {
 			t.Errorf("the README names `make %s`, which does not exist", m[1])

@@ -82,7 +82,7 @@ func Start(t testing.TB, flags ...string) *Node {
 // Args returns the arguments with which the node starts.
 func (n *Node) Args() []string {
 	args := append([]string{"--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr}, n.Flags...)
-	if !checkout.UnderMake() {
+	if !checkout.Prepared() {
 		args = append(args, "--allow-weak-sandbox")
 	}
 	return args

@@ -16,25 +16,8 @@ type Overlay struct {
 	replace map[string]string // the path of each changed copy, by the path of the original
 }
 
-// NewOverlay returns the overlay with which make patches wazero. Go accepts only one, so further changes are added to it.
-func NewOverlay(t testing.TB) *Overlay {
-	t.Helper()
-	file := struct{ Replace map[string]string }{Replace: map[string]string{}}
-	for flag := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
-		path, ok := strings.CutPrefix(flag, "-overlay=")
-		if !ok {
-			continue
-		}
-		b, err := os.ReadFile(path)
-		if err == nil {
-			err = json.Unmarshal(b, &file)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	return &Overlay{t: t, replace: file.Replace}
-}
+// NewOverlay returns an overlay without changes.
+func NewOverlay(t testing.TB) *Overlay { return &Overlay{t: t, replace: map[string]string{}} }
 
 // Path returns the path from which Go reads a file of the repository.
 func (o *Overlay) Path(file string) string {

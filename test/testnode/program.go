@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -23,11 +22,7 @@ func Binary(t testing.TB) string {
 	t.Helper()
 	dir, args := checkout.Shared(t, "programs"), []string{"-tags", "testhooks", "-ldflags=-s -w " + compiled.LinkerFlag}
 	if change := os.Getenv(OverlayEnv); change != "" {
-		flag := "-overlay"
-		if strings.HasSuffix(change, ".mod") {
-			flag = "-modfile"
-		}
-		dir, args = filepath.Dir(change), append(args, flag, change)
+		dir, args = filepath.Dir(change), append(args, "-overlay", change)
 	}
 	return buildOnce(t, filepath.Join(dir, "windrowd"), append(args, "./cmd/node")...)
 }

@@ -18,8 +18,9 @@ import (
 
 func main() {
 	strict := flag.Bool("strict", false, "fail if a test was skipped because a program is missing")
-	flag.Parse()
 	s := newSummary(os.Stdout)
+	flag.BoolVar(&s.quick, "quick", false, "say that the integration tests were left out")
+	flag.Parse()
 	if err := s.read(os.Stdin); err != nil {
 		fmt.Fprintln(os.Stderr, "testsummary:", err)
 		os.Exit(1)

@@ -51,6 +51,7 @@ func (f failure) digest() string {
 // summary collects the results of tests.
 type summary struct {
 	out     io.Writer
+	quick   bool              // the integration tests were left out
 	running map[test][]string // with their output so far
 	passed  int
 	failed  []failure
@@ -169,7 +170,7 @@ func (s *summary) report(strict bool) bool {
 	for _, f := range s.failed {
 		fmt.Fprintf(s.out, "\nFAILED: %s\n%s", f.test, strings.Join(f.output, ""))
 	}
-	skipped := s.listSkipped("they belong to long suites with their own commands", isSuite)
+	skipped := s.listSuites()
 	skipped += s.listSkipped("this system cannot run them", isSystem)
 	missing := s.listSkipped("something is not installed", isMissing)
 	fmt.Fprintln(s.out)
@@ -194,10 +195,32 @@ func (s *summary) listSkipped(title string, match func(reason string) bool) (cou
 			fmt.Fprintf(s.out, "\nSkipped, because %s:\n", title)
 		}
 		count += len(s.skipped[why])
-		fmt.Fprintf(s.out, "  %s\n", why)
-		for _, t := range slices.SortedFunc(slices.Values(s.skipped[why]), compareTests) {
-			fmt.Fprintf(s.out, "      %s\n", t)
+		tests := slices.MinFunc(s.skipped[why], compareTests).String()
+		if more := len(s.skipped[why]) - 1; more > 0 {
+			tests += fmt.Sprintf(" and %d more", more)
 		}
+		fmt.Fprintf(s.out, "  %s (%s)\n", why, tests)
+	}
+	return count
+}
+
+// makeTarget matches the command in the reason of a skipped test.
+var makeTarget = regexp.MustCompile(`make [a-z0-9-]+( FULL=1)?`)
+
+// listSuites names the commands that run the skipped long tests, and returns the number of these tests.
+func (s *summary) listSuites() (count int) {
+	commands := map[string]bool{}
+	if s.quick {
+		commands["make test FULL=1"] = true
+	}
+	for why, tests := range s.skipped {
+		if isSuite(why) {
+			commands[cmp.Or(makeTarget.FindString(why), strings.TrimPrefix(why, "run "))] = true
+			count += len(tests)
+		}
+	}
+	if len(commands) > 0 {
+		fmt.Fprintf(s.out, "\nSkipped, because they take long (see test/README.md):\n  %s\n", strings.Join(slices.Sorted(maps.Keys(commands)), ", "))
 	}
 	return count
 }

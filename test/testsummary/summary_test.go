@@ -45,10 +45,10 @@ func TestSummary(t *testing.T) {
 		"no end": {says: "did not finish", last: "1 passed, 1 failed, 0 skipped"},
 		"a long suite": {
 			lines: skip("run make long"), strict: true, ok: true,
-			says: "own commands:\n  run make long\n      queue TestA\n", last: "1 passed, 0 failed, 1 skipped",
+			says: "):\n  make long\n", last: "1 passed, 0 failed, 1 skipped",
 		},
 		"not root":        {lines: skip("this system needs root"), strict: true, ok: true, says: "cannot run them", last: "1 passed, 0 failed, 1 skipped"},
-		"missing":         {lines: skip("needs ip"), ok: true, says: "not installed:\n  needs ip\n", last: "1 passed, 0 failed, 1 skipped"},
+		"missing":         {lines: skip("needs ip"), ok: true, says: "not installed:\n  needs ip (queue TestA)\n", last: "1 passed, 0 failed, 1 skipped"},
 		"missing, strict": {lines: skip("needs ip"), strict: true, says: "FAILED: tests were skipped", last: "1 passed, 0 failed, 1 skipped"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -96,6 +97,9 @@ func writeProject(dir, name, lang string) (err error) {
 	if err != nil {
 		return err
 	}
+	if lang == "go" && inGoWorkspace(dir) { // it does not list the new module, so Go would refuse to build it
+		files["go.work"] = fmt.Appendf(nil, "%s\n\nuse .\n", goVersionLine.Find(files["go.mod"]))
+	}
 	for file, text := range files {
 		to := filepath.Join(tmp, filepath.FromSlash(file))
 		if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
@@ -121,6 +125,20 @@ func writeProject(dir, name, lang string) (err error) {
 		return cli.AsUsage(err)
 	}
 	return nil
+}
+
+var goVersionLine = regexp.MustCompile(`(?m)^go \S+`)
+
+// inGoWorkspace reports whether a folder above dir has a go.work, as a clone of Windrow does.
+func inGoWorkspace(dir string) bool {
+	dir, err := filepath.Abs(dir)
+	for err == nil && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+		if _, err := os.Stat(filepath.Join(dir, "go.work")); err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // projectFiles returns the files of a new project by path.

@@ -1,24 +1,28 @@
 #!/usr/bin/env bash
-# build.sh compiles the shell to ../bash.wasm.zst. The same version of Go creates the same file.
+# Compiles the shell to ../dist/. make runs it when needed. The same version of Go creates the same module.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
-tmp=$(mktemp -d)
-trap 'chmod -R u+w "$tmp"; rm -rf "$tmp"' EXIT
+export GOWORK=off
+echo "building the shell"
+work=../../../bin/shell # relative, because the module contains this path
+rm -rf $work
+mkdir -p $work
 
 # WASI has no pipes between processes. The interpreter has others for js/wasm, which it can
 # also use here.
-cp -r "$(go list -m -f '{{.Dir}}' mvdan.cc/sh/v3)" "$tmp/sh"
-chmod -R u+w "$tmp/sh"
-sed -i 's,^//go:build js$,//go:build js || wasip1,' "$tmp/sh/interp/stdin_js.go"
-mv "$tmp/sh/interp/stdin_js.go" "$tmp/sh/interp/stdin_memory.go"
-sed -i 's,^//go:build !js$,//go:build !js \&\& !wasip1,' "$tmp/sh/interp/stdin_os.go"
-cp go.mod "$tmp/go.mod"
-cp go.sum "$tmp/go.sum"
-go mod edit -replace "mvdan.cc/sh/v3=$tmp/sh" -replace "github.com/windrow-dev/windrow/sdk=$PWD/../../../sdk" "$tmp/go.mod"
+go mod download mvdan.cc/sh/v3
+source=$(go list -m -f '{{.Dir}}' mvdan.cc/sh/v3)
+cp -R "$source" $work/sh
+chmod -R u+w $work/sh
+rm $work/sh/interp/stdin_js.go
+sed 's,^//go:build js$,//go:build js || wasip1,' "$source/interp/stdin_js.go" >$work/sh/interp/stdin_memory.go
+sed 's,^//go:build !js$,//go:build !js \&\& !wasip1,' "$source/interp/stdin_os.go" >$work/sh/interp/stdin_os.go
+cp go.mod go.sum $work/
+go mod edit -replace mvdan.cc/sh/v3=$work/sh $work/go.mod
 
-GOOS=wasip1 GOARCH=wasm go build -modfile "$tmp/go.mod" -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w' -o "$tmp/bash.wasm" .
-zstd -q -f -19 "$tmp/bash.wasm" -o ../bash.wasm.zst
+GOOS=wasip1 GOARCH=wasm go build -modfile $work/go.mod -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w' -o $work/bash.wasm .
 # Nodes compare this digest for each module that they load, and must not decompress the shell for it.
-sha256sum "$tmp/bash.wasm" | cut -d ' ' -f 1 | tr -d '\n' >../bash.digest
-# A test compares these sums with the files, so that nobody forgets to run this script.
-sha256sum $(ls ./*.go | grep -v _test.go) go.mod go.sum build.sh >../bash.sha256
+{ sha256sum $work/bash.wasm 2>/dev/null || shasum -a 256 $work/bash.wasm; } | cut -d ' ' -f 1 | tr -d '\n' >../dist/bash.digest
+gzip -n $work/bash.wasm
+mv $work/bash.wasm.gz ../dist/
+rm -rf $work

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -93,15 +92,21 @@ func OnlyFull(t testing.TB) {
 	}
 }
 
-// UnderMake reports whether make has started the test. Only then do programs get our patches for wazero.
-func UnderMake() bool { return underMake }
+// Prepared reports whether make has patched wazero and fetched Python's interpreter in this clone.
+func Prepared() bool {
+	root, rootErr := findRoot()
+	_, engineErr := os.Stat(filepath.Join(root, "go.work"))
+	_, pythonErr := os.Stat(filepath.Join(root, "runtime/language/python/core/dist/core.wasm.gz"))
+	return errors.Join(rootErr, engineErr, pythonErr) == nil && usesWorkspace
+}
 
-var underMake = strings.Contains(os.Getenv("GOFLAGS"), "-overlay")
+// usesWorkspace is read at the start, because tests change the environment.
+var usesWorkspace = os.Getenv("GOWORK") != "off"
 
-// NeedsMake skips a test under plain go test, which lacks those patches and Python's interpreter.
+// NeedsMake skips a test in a clone that is not prepared.
 func NeedsMake(t testing.TB) {
 	t.Helper()
-	if !UnderMake() {
-		t.Skip("needs make, which patches wazero and fetches Python's interpreter: run make test")
+	if !Prepared() {
+		t.Skip("needs make, which patches wazero and fetches Python's interpreter: run make build")
 	}
 }

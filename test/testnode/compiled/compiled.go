@@ -26,7 +26,7 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
-// OverlayEnv is an environment variable with a file for go build -overlay, or a go.mod for -modfile.
+// OverlayEnv is an environment variable with a file for go build -overlay.
 // Mutation tests use it to build a windrowd that breaks a promise. Its nodes share no code.
 const OverlayEnv = "WINDROW_TEST_OVERLAY"
 
@@ -82,7 +82,7 @@ func open(root, all string) (Cache, error) {
 // compilerVersion returns a digest of everything but the module on which compiled code depends.
 func compilerVersion(root string) (string, error) {
 	sum := sha256.New()
-	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag, checkout.UnderMake())
+	fmt.Fprintln(sum, runtime.Version(), runtime.GOOS, runtime.GOARCH, cpu.X86, cpu.ARM64, LinkerFlag, checkout.Prepared())
 	for _, pattern := range []string{
 		"go.mod", "runtime/engine/*.patch", "runtime/frame/*.go", "runtime/host/*.go", "runtime/link/*.go", "runtime/module/*.go", "runtime/sandbox/*.go",
 		"runtime/durable/unwind/*.go", "runtime/wasm/*.go",
