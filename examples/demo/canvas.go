@@ -34,7 +34,7 @@ func (d *demo) canvas(ctx context.Context) error {
 		return err
 	}
 	var run *wire.Run
-	if err := d.step("accepted, run from end to end", func() (err error) {
+	if err := d.step("ran the chain", func() (err error) {
 		run, err = d.client.Runs.SubmitWait(ctx, canvas.Chain(
 			canvas.Sig(wire.Call{Task: "course-structure.outline", Args: windrow.JSON([]any{syllabus}), Kwargs: windrow.JSON(map[string]int{"longest_lesson": 60})}),
 			canvas.S("course-structure.order"),
@@ -58,9 +58,9 @@ func (d *demo) canvas(ctx context.Context) error {
 		return err
 	}
 	if text != string(want) {
-		return errors.New("the course is not the one expected")
+		return errors.New("the course differs from the expected one")
 	}
-	d.say("  → a course of %d lines, byte for byte the one expected", lines(want))
+	d.say("  → a course of %d lines, exactly as expected", lines(want))
 	return nil
 }
 
@@ -73,18 +73,18 @@ const fires = 3
 
 // schedule runs a task periodically.
 func (d *demo) schedule(ctx context.Context) error {
-	d.say("\n8. A schedule: the ETL twice a second, as Celery's beat would, in the cluster itself")
+	d.say("\n8. A schedule: the cluster runs the ETL twice a second, with no separate scheduler")
 	every := wire.Duration(500 * time.Millisecond)
 	call := wire.Call{Task: "log-etl.main", Stdin: "raw", Input: windrow.JSON(
 		`10.0.0.1 - - [25/Nov/2026:09:30:00 +0000] "GET / HTTP/1.1" 200 12 "-" "-" 0.004` + "\n")}
-	if err := d.step("put, with a task that need not be there when you are", func() error {
+	if err := d.step("created the schedule", func() error {
 		_, err := d.client.Schedules.Put(ctx, "every-half-second", wire.ScheduleDefinition{Every: &every, Call: &call})
 		return err
 	}); err != nil {
 		return err
 	}
 	var s *wire.Schedule
-	if err := d.step(fmt.Sprintf("fired %d times, once a tick", fires), func() (err error) {
+	if err := d.step(fmt.Sprintf("waited for %d runs, one for each tick", fires), func() (err error) {
 		for {
 			if s, err = d.client.Schedules.Get(ctx, "every-half-second"); err != nil || s.Fired >= fires {
 				return err

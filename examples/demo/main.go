@@ -86,7 +86,7 @@ func (d *demo) step(what string, do func() error) error {
 }
 
 func (d *demo) start(ctx context.Context) (err error) {
-	d.say("1. One node, with its storage in a temporary folder")
+	d.say("1. One node, with its data in a temporary folder")
 	if d.dir, err = os.MkdirTemp("", "windrow-demo-"); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (d *demo) start(ctx context.Context) (err error) {
 	if d.client, err = windrow.New(windrow.Config{Servers: []string{d.node.url()}}); err != nil {
 		return err
 	}
-	return d.step("started, ready at "+d.node.url(), func() error { return d.node.start(ctx) })
+	return d.step("started it at "+d.node.url(), func() error { return d.node.start(ctx) })
 }
 
 func (d *demo) push(ctx context.Context) error {
@@ -110,7 +110,7 @@ func (d *demo) push(ctx context.Context) error {
 }
 
 func (d *demo) pushOne(ctx context.Context, name string) error {
-	return d.step(name+".wasm validated, compiled, stored", func() error {
+	return d.step("uploaded and compiled "+name+".wasm", func() error {
 		_, _, err := d.client.Modules.PushFile(ctx, name, filepath.Join(d.bin, "wasm", name+".wasm"))
 		return err
 	})
@@ -127,7 +127,7 @@ type logReport struct {
 }
 
 func (d *demo) logETL(ctx context.Context) error {
-	d.say("\n4. A log-file ETL: 4,000 lines of an access log, parsed, cleaned, aggregated")
+	d.say("\n4. An ETL task: parse, clean and aggregate 4,000 lines of an access log")
 	log, err := os.ReadFile(filepath.Join(d.examples, "log-etl", "data", "access.log"))
 	if err != nil {
 		return err
@@ -137,39 +137,39 @@ func (d *demo) logETL(ctx context.Context) error {
 		return err
 	}
 	var report logReport
-	if err := d.step("submitted, run in a sandbox, result read", func() error {
+	if err := d.step("ran the task in a sandbox", func() error {
 		report, err = windrow.Run[logReport](ctx, d.client, wire.Call{Task: "log-etl.main", Input: input, Stdin: "raw"})
 		return err
 	}); err != nil {
 		return err
 	}
-	d.say("  → %d of %d lines are requests: %d answered 2xx, %d failed with 5xx; latency p50 %.0f ms, p99 %.0f ms",
+	d.say("  → %d of %d lines are requests: %d succeeded, %d failed with 5xx; latency p50 %.0f ms, p99 %.0f ms",
 		report.Requests, report.Lines, report.ByStatus["2xx"], report.ByStatus["5xx"], report.Latency.P50, report.Latency.P99)
 	return nil
 }
 
 // grades kills the node while the tasks are running.
 func (d *demo) grades(ctx context.Context) error {
-	d.say("\n5. Grade updates for 5,000 students: 50 tasks in one batch, and kill -9 in the middle of them")
+	d.say("\n5. A crash: the node dies while 50 tasks update the grades of 5,000 students")
 	calls, err := d.chunkCalls()
 	if err != nil {
 		return err
 	}
 	var ids []string
-	if err := d.step(fmt.Sprintf("%d tasks accepted, all or none", len(calls)), func() error {
+	if err := d.step(fmt.Sprintf("submitted %d tasks in one batch", len(calls)), func() error {
 		ids, err = d.client.Tasks.SubmitBatch(ctx, calls)
 		return err
 	}); err != nil {
 		return err
 	}
-	if err := d.step("kill -9 of the node", func() error { d.node.kill(); return nil }); err != nil {
+	if err := d.step("killed the node with kill -9", func() error { d.node.kill(); return nil }); err != nil {
 		return err
 	}
-	if err := d.step("started again on the same folder", func() error { return d.node.start(ctx) }); err != nil {
+	if err := d.step("restarted it with the same data directory", func() error { return d.node.start(ctx) }); err != nil {
 		return err
 	}
 	var results []json.RawMessage
-	if err := d.step("every task ended, none lost", func() error {
+	if err := d.step("waited until all tasks had succeeded", func() error {
 		results, err = d.collect(ctx, ids)
 		return err
 	}); err != nil {
@@ -227,7 +227,7 @@ func (d *demo) collect(ctx context.Context, ids []string) ([]json.RawMessage, er
 
 func (d *demo) merge(ctx context.Context, results []json.RawMessage) error {
 	var merged map[string]json.RawMessage
-	err := d.step("one task merges the 50 results", func() (err error) {
+	err := d.step("merged the 50 results in another task", func() (err error) {
 		merged, err = windrow.Run[map[string]json.RawMessage](ctx, d.client,
 			wire.Call{Task: "grade-updates.main", Input: windrow.JSON(results)})
 		return err
@@ -244,9 +244,9 @@ func (d *demo) merge(ctx context.Context, results []json.RawMessage) error {
 		return err
 	}
 	if csv != string(want) {
-		return errors.New("the grades are not those expected: something was lost")
+		return errors.New("the grades differ from the expected ones: something was lost")
 	}
-	d.say("  → the grades of %d students are, byte for byte, those expected", bytes.Count(want, []byte("\n"))-1)
+	d.say("  → the grades of %d students, exactly as expected", bytes.Count(want, []byte("\n"))-1)
 	return nil
 }
 
@@ -256,9 +256,9 @@ func (d *demo) hostile(ctx context.Context) error {
 	_, _, err := d.client.Modules.Push(ctx, "not-wasm", bytes.NewReader([]byte("#!/bin/sh\nrm -rf /\n")))
 	var refused *windrow.APIError
 	if !errors.As(err, &refused) {
-		return fmt.Errorf("a shell script was taken for a module: %w", err)
+		return fmt.Errorf("a shell script was accepted as a module: %w", err)
 	}
-	d.say("  → a shell script as a module: %d %s\n    %s", refused.Status, refused.Code, refused.Detail)
+	d.say("  → uploading a shell script: %d %s\n    %s", refused.Status, refused.Code, refused.Detail)
 	return nil
 }
 
@@ -268,6 +268,6 @@ That was Windrow. To continue:
   bin/windrowd                                        a node with its data in ./windrow-data
   bin/windrow push examples/python/spam
   bin/windrow task run spam.score --arg '[{"id": 1, "text": "Win $500 today!"}]'
-  README.md, docs/                                    what it is, promises, reference`)
+  README.md, docs/                                    tutorials, guides and the reference`)
 	return nil
 }

@@ -31,7 +31,7 @@ type verdict struct {
 // and then its workflow.
 func (d *demo) python(ctx context.Context) error {
 	d.say("\n2. Python: examples/python/spam/spam.py scores posts with a trained model")
-	if err := d.step("windrow push: packed, Python prepared (only once), imported", func() error {
+	if err := d.step("pushed it; the first push also compiles Python", func() error {
 		return d.cli(ctx, "push", filepath.Join(d.examples, "..", "python", "spam"))
 	}); err != nil {
 		return err
@@ -41,7 +41,7 @@ func (d *demo) python(ctx context.Context) error {
 		return err
 	}
 	var scores []verdict
-	if err := d.step("a task, in a fresh Python interpreter", func() error {
+	if err := d.step("ran a task in a fresh Python interpreter", func() error {
 		scores, err = windrow.Run[[]verdict](ctx, d.client, wire.Call{Task: "spam.score", Args: windrow.JSON([]any{posts[:1]})})
 		return err
 	}); err != nil {
@@ -54,7 +54,7 @@ func (d *demo) python(ctx context.Context) error {
 // moderate runs the workflow of the example.
 func (d *demo) moderate(ctx context.Context, posts []post) error {
 	var actions map[string]int
-	if err := d.step(fmt.Sprintf("a workflow: %d posts in batches, scored in parallel, counted", len(posts)), func() error {
+	if err := d.step(fmt.Sprintf("ran a workflow that scores %d posts in parallel batches", len(posts)), func() error {
 		s, err := d.client.Workflows.Start(ctx, "moderate", wire.WorkflowStart{Params: windrow.JSON(map[string]any{"posts": posts})})
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func (d *demo) posts(n int) ([]post, error) {
 
 // saga kills the node in the middle of a function.
 func (d *demo) saga(ctx context.Context) error {
-	d.say("\n9. A function that survives: it books a trip, waits for the payment, and kill -9 comes first")
+	d.say("\n9. A durable function: it books a trip, and the node dies while it waits for the payment")
 	if err := d.cli(ctx, "push", filepath.Join(d.examples, "..", "python", "waiting")); err != nil {
 		return err
 	}
@@ -114,13 +114,13 @@ func (d *demo) saga(ctx context.Context) error {
 		return err
 	}
 	d.node.kill()
-	return d.step(`killed, started again, signal "paid": it continues at its line`, func() error {
+	return d.step(`restarted the node, and sent the signal "paid"`, func() error {
 		if err := errors.Join(d.node.start(ctx), d.cli(ctx, "signal", trip.ID, "paid")); err != nil {
 			return err
 		}
 		results, err := d.collect(ctx, []string{trip.ID})
 		if err == nil {
-			d.say("  → the bookings in its variables: %s", results[0])
+			d.say("  → it resumed with its bookings: %s", results[0])
 		}
 		return err
 	})

@@ -17,7 +17,7 @@ import (
 // concurrently, chooses a branch by their content, runs a task for each table,
 // and waits for a person.
 func (d *demo) workflow(ctx context.Context) error {
-	d.say("\n7. A workflow, as Airflow's DAGs: branches, maps, joins, and waits for a person")
+	d.say("\n7. A workflow with a branch, a map and an approval")
 	if err := d.pushOne(ctx, "sales-etl"); err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (d *demo) workflow(ctx context.Context) error {
 		params[name] = string(text)
 	}
 	var run string
-	if err := d.step("started, run until it asks", func() error {
+	if err := d.step("ran it up to the approval", func() error {
 		s, err := d.client.Workflows.Start(ctx, "sales", wire.WorkflowStart{Params: windrow.JSON(params)})
 		if err != nil {
 			return err
@@ -44,7 +44,7 @@ func (d *demo) workflow(ctx context.Context) error {
 		return err
 	}
 	var r *wire.Run
-	if err := d.step(`answered "yes", run to its end`, func() error {
+	if err := d.step(`approved it, and ran the remaining steps`, func() error {
 		if _, err := d.client.Steps.Answer(ctx, run, "release", "", map[string]bool{"yes": true}); err != nil {
 			return err
 		}
@@ -125,8 +125,8 @@ func (d *demo) report(r *wire.Run) error {
 		return err
 	}
 	if text != string(want) {
-		return errors.New("the report is not the one expected")
+		return errors.New("the report differs from the expected one")
 	}
-	d.say("  → a report of %d lines, byte for byte the one expected", lines(want))
+	d.say("  → a report of %d lines, exactly as expected", lines(want))
 	return nil
 }
