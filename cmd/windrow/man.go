@@ -1,12 +1,11 @@
 package main
 
 import (
-	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
+	"regexp"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
@@ -26,10 +25,11 @@ func manCommand(a *cli.App) *cobra.Command {
 			}
 			pages := append([]*cobra.Command{cmd.Root()}, visibleBelow(cmd.Root())...)
 			for _, c := range pages {
-				file := filepath.Join(args[0], pageName(c)+".1")
-				if err := os.WriteFile(file, []byte(manPage(c)), 0o666); err != nil {
-					return cli.AsUsage(err)
-				}
+				escapeHelp(c)
+			}
+			header := &doc.GenManHeader{Section: "1", Source: "windrow " + version(), Manual: "Windrow"}
+			if err := doc.GenManTree(cmd.Root(), header, args[0]); err != nil {
+				return cli.AsUsage(err)
 			}
 			return a.Say(map[string]any{"folder": args[0], "pages": len(pages)}, "wrote %d manual pages to %s", len(pages), args[0])
 		},
@@ -47,31 +47,19 @@ func visibleBelow(cmd *cobra.Command) (all []*cobra.Command) {
 	return all
 }
 
-func pageName(c *cobra.Command) string { return strings.ReplaceAll(c.CommandPath(), " ", "-") }
+// markup matches the characters that Markdown would not show as they are, such as the * of a cron expression.
+var markup = regexp.MustCompile("[\\\\*_<>\\[\\]`#|~]")
 
-// manPage formats a manual page in the language of man(7). Cobra's own generator would read
-// our help texts as Markdown, in which the * of patterns and cron expressions is markup.
-func manPage(c *cobra.Command) string {
-	var b strings.Builder
-	section := func(name, text string) {
-		if text != "" {
-			fmt.Fprintf(&b, ".SH %s\n%s\n", name, text)
-		}
-	}
-	fmt.Fprintf(&b, ".TH %s 1 \"\" \"windrow %s\" Windrow\n", strings.ToUpper(pageName(c)), version())
-	section("NAME", roff(pageName(c)+" - "+c.Short))
-	section("SYNOPSIS", roff(c.UseLine()))
-	section("DESCRIPTION", strings.ReplaceAll(roff(about(c)), "\n\n", "\n.PP\n"))
-	section("COMMANDS", commandsOf(c))
-	section("OPTIONS", optionsOf(c.NonInheritedFlags()))
-	section("GLOBAL OPTIONS", optionsOf(c.InheritedFlags()))
-	if c.Example != "" {
-		section("EXAMPLES", ".nf\n"+roff(c.Example)+"\n.fi")
-	}
-	if c.HasParent() {
-		section("SEE ALSO", roff(pageName(c.Parent())+"(1)"))
-	}
-	return b.String()
+// escapeHelp turns the help texts of a command into Markdown, which is what Cobra's generator reads.
+func escapeHelp(c *cobra.Command) {
+	escape := func(text string) string { return markup.ReplaceAllString(text, `\$0`) }
+	c.DisableAutoGenTag = true
+	c.Long = escape(about(c))
+	c.Short = escape(c.Short)
+	c.NonInheritedFlags().VisitAll(func(f *pflag.Flag) {
+		_, usage := pflag.UnquoteUsage(f)
+		f.Usage = escape(usage)
+	})
 }
 
 func about(c *cobra.Command) string {
@@ -82,43 +70,4 @@ func about(c *cobra.Command) string {
 		return c.Long
 	}
 	return c.Short + "."
-}
-
-func commandsOf(c *cobra.Command) string {
-	var b strings.Builder
-	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() {
-			fmt.Fprintf(&b, ".TP\n\\fB%s\\fR(1)\n%s\n", roff(pageName(sub)), roff(sub.Short))
-		}
-	}
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-func optionsOf(flags *pflag.FlagSet) string {
-	var b strings.Builder
-	flags.VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			return
-		}
-		value, usage := pflag.UnquoteUsage(f)
-		name := "--" + f.Name
-		if f.Shorthand != "" {
-			name = "-" + f.Shorthand + ", " + name
-		}
-		fmt.Fprintf(&b, ".TP\n\\fB%s\\fR %s\n%s\n", roff(name), roff(value), roff(usage))
-	})
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-// roff escapes text, so that man shows it unchanged and reads no line as a
-// request.
-func roff(text string) string {
-	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
-	lines := strings.Split(text, "\n")
-	for i, l := range lines {
-		if strings.HasPrefix(l, ".") || strings.HasPrefix(l, "'") {
-			lines[i] = `\&` + l
-		}
-	}
-	return strings.Join(lines, "\n")
 }

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
+
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 )
 
@@ -17,7 +20,7 @@ func TestMan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{".TH WINDROW-TASK-RUN 1", `\fB\-\-queue\fR QUEUE`, ".SH GLOBAL OPTIONS", `windrow\-task(1)`, ".nf\n"} {
+	for _, want := range []string{`.TH "WINDROW-TASK-RUN" "1"`, "--queue", "--server", "windrow-task(1)", ".SH EXAMPLE"} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}
@@ -37,7 +40,14 @@ func TestMan(t *testing.T) {
 			t.Errorf("mandoc: %s", out)
 		}
 	})
-	if got := roff(".SH x\n'y \\fB"); got != "\\&.SH x\n\\&'y \\efB" {
-		t.Errorf("got %q", got)
+}
+
+func TestEscapeHelp_keepsCronExpressions(t *testing.T) {
+	const text = "Use */5 * * * * for <NAME> in __init__."
+	c := &cobra.Command{Use: "cron", Long: text}
+	escapeHelp(c)
+	var page strings.Builder
+	if err := doc.GenMan(c, nil, &page); err != nil || !strings.Contains(page.String(), text) {
+		t.Errorf("%v\n%s", err, &page)
 	}
 }

@@ -189,3 +189,5 @@ func flagTable(flags *pflag.FlagSet) string {
 	})
 	return b.String()
 }
+
+func pageName(c *cobra.Command) string { return strings.ReplaceAll(c.CommandPath(), " ", "-") }

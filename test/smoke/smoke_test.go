@@ -27,7 +27,7 @@ def quadruple(n: int):
 const javascript = `
 import { task } from "windrow";
 
-export const square = task(function square(n) { return n * n; });
+task("square", (n) => n * n);
 `
 
 func TestCluster_finishesAcceptedWorkWithoutItsLeader(t *testing.T) {
