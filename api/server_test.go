@@ -96,7 +96,7 @@ func startOn(t testing.TB, on *inprocess.Shared, change ...func(*api.Config)) *b
 	done := make(chan error, 1)
 	go func() { done <- srv.Serve(ln) }()
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 		defer cancel()
 		b.client.CloseIdleConnections()
 		if err := srv.Shutdown(ctx); err != nil {

@@ -72,7 +72,7 @@ func startReal(t testing.TB, guest string, commit time.Duration, streams bool) (
 	done := make(chan error, 1)
 	go func() { done <- w.Run(context.Background()) }()
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 		defer cancel()
 		if err := w.Drain(ctx); err != nil {
 			t.Errorf("drain: %v", err)

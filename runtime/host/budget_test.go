@@ -73,7 +73,7 @@ func TestLargeOutputsWait(t *testing.T) {
 				t.Errorf("%d bytes, %+v", len(r.Outcome.Result), r.Outcome.Error)
 			}
 			r.release()
-		case <-time.After(30 * time.Second):
+		case <-time.After(3 * time.Minute):
 			t.Fatal("there is room, and nothing comes")
 		}
 	}

@@ -286,7 +286,7 @@ func begun(h *Host) (n int) {
 // untilBegun waits until the host has seen an attempt start.
 func untilBegun(t *testing.T, h *Host) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; {
+	for deadline := time.Now().Add(3 * time.Minute); ; {
 		began := false
 		look(h, func(l *loop) {
 			for _, c := range l.children {

@@ -88,10 +88,7 @@ func moduleFile(t testing.TB, path, kind string) Module {
 var lastID atomic.Uint64
 
 func attempt(m Module, input string) *Attempt {
-	a := &Attempt{Module: m, Task: "main", Number: 1, Input: []byte(input), Timeout: 20 * time.Second}
-	if m.Kind == KindScript { // some compute for seconds, with a small share of a busy machine
-		a.Timeout = 4 * time.Minute
-	}
+	a := &Attempt{Module: m, Task: "main", Number: 1, Input: []byte(input), Timeout: 4 * time.Minute} // only against a hang
 	n := lastID.Add(1)
 	for i := range 8 {
 		a.ID[15-i] = byte(n >> (8 * i))

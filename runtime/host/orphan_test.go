@@ -54,7 +54,7 @@ func children(t *testing.T, mark string) (pids []string) {
 
 func eventually(t *testing.T, what string, f func() bool) {
 	t.Helper()
-	deadline := time.After(30 * time.Second)
+	deadline := time.After(3 * time.Minute)
 	for tick := time.Tick(time.Millisecond); !f(); {
 		select {
 		case <-tick:

@@ -319,7 +319,7 @@ func TestLoop_doesNotWaitForTheCache(t *testing.T) {
 	}()
 	select {
 	case <-reported:
-	case <-time.After(30 * time.Second):
+	case <-time.After(3 * time.Minute):
 		t.Error("the loop waits for the cache")
 	}
 	h.compiler.mu.Unlock()

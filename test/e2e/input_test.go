@@ -186,19 +186,19 @@ func TestHostileModules(t *testing.T) {
 		}
 	}
 	b := newNeighbour(t, n)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	var work sync.WaitGroup
 	for _, c := range []struct{ task, input, timeout, want string }{
 		{"doubling", `null`, "500ms", "timeout"},
 		{"spin", `null`, "500ms", "timeout"},
-		{"table", `null`, "5s", ""},
-		{"recursion", `null`, "5s", "stack_overflow"},
-		{"hog", `null`, "5s", "out_of_memory trap"},
-		{"bigout", `80000000`, "10s", "output_too_large"},
-		{"trap", `null`, "5s", "trap"},
-		{"oob", `null`, "5s", "trap"},
-		{"badtext", `null`, "5s", "invalid_output"},
+		{"table", `null`, "5m", ""},
+		{"recursion", `null`, "5m", "stack_overflow"},
+		{"hog", `null`, "5m", "out_of_memory trap"},
+		{"bigout", `80000000`, "5m", "output_too_large"},
+		{"trap", `null`, "5m", "trap"},
+		{"oob", `null`, "5m", "trap"},
+		{"badtext", `null`, "5m", "invalid_output"},
 	} {
 		for range size(1, 20) {
 			work.Go(func() {

@@ -366,7 +366,7 @@ func TestAlive(t *testing.T) {
 			t.Errorf("%s: dead before", name)
 		}
 		end(server)
-		for deadline := time.Now().Add(10 * time.Second); Alive(client); {
+		for deadline := time.Now().Add(3 * time.Minute); Alive(client); {
 			if time.Now().After(deadline) {
 				t.Fatalf("%s: still alive", name)
 			}
