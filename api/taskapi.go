@@ -65,7 +65,8 @@ func enterAsTask(c *fiber.Ctx) (err error) {
 }
 
 // Call performs a request in a namespace. The body is JSON or empty. The error reports a response above 2 MiB.
-func (a *TaskAPI) Call(namespace, method, target string, body []byte) (status int, response []byte, err error) {
+// For some minutes, a POST with the same idempotency key has no further effect.
+func (a *TaskAPI) Call(namespace, key, method, target string, body []byte) (status int, response []byte, err error) {
 	var c fasthttp.RequestCtx
 	conn, _ := net.Pipe() // it carries nothing, but handlers set its deadlines
 	defer conn.Close()
@@ -73,6 +74,8 @@ func (a *TaskAPI) Call(namespace, method, target string, body []byte) (status in
 	c.Request.Header.SetMethod(method)
 	c.Request.SetRequestURI(target)
 	c.Request.Header.SetContentType(wire.TypeJSON)
+	c.Request.Header.Set(wire.HeaderIdempotencyKey, key)
+	c.Request.Header.Set(wire.HeaderKeyTTL, "5m")
 	c.Request.SetBodyStream(bytes.NewReader(body), len(body))
 	c.SetUserValue(namespaceKey{}, namespace)
 	a.handle(&c)

@@ -33,7 +33,7 @@ func TestTaskAPI_staysInItsNamespaceAndEndpoints(t *testing.T) {
 		{b.ns, "POST", "/v1/state", `{"changes": [{"key": "cursor", "value": 1}]}`, 403},
 		{b.ns, "GET", "/v1/state/cursor?task=etl.load", "", 403},
 	} {
-		status, body, err := tasks.Call(c.namespace, c.method, c.target, []byte(c.body))
+		status, body, err := tasks.Call(c.namespace, "", c.method, c.target, []byte(c.body))
 		if status != c.want || err != nil || status == 204 && len(body) > 0 {
 			t.Errorf("%s %s in %s: %d %.200s %v, want %d", c.method, c.target, c.namespace, status, body, err, c.want)
 		}

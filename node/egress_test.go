@@ -30,7 +30,7 @@ func reaches(t *testing.T, n *inprocess.Node, address string) string {
 	if _, err := n.Client().Connections.Put(t.Context(), "db", wire.ConnectionSettings{Type: "tcp", Host: host, Port: uint32(port)}); err != nil {
 		return err.Error()
 	}
-	result, err := n.Client().Connections.Test(t.Context(), "db")
+	result, err := n.Client().Connections.Test(t.Context(), "db", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestNode_trustsItsProxyOnlyOnRequest(t *testing.T) {
 		if _, err := n.Client().Connections.Put(t.Context(), "api", wire.ConnectionSettings{BaseURL: "http://unknown.example"}); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := n.Client().Connections.Test(t.Context(), "api"); err != nil || got.OK != trusted || strings.Contains(got.Error, "--egress-trust-proxy") == trusted {
+		if got, err := n.Client().Connections.Test(t.Context(), "api", ""); err != nil || got.OK != trusted || strings.Contains(got.Error, "--egress-trust-proxy") == trusted {
 			t.Errorf("with %q: %+v, %v", flags, got, err)
 		}
 	}

@@ -3,4 +3,4 @@ package node
 import "github.com/windrow-dev/windrow/node/hostcalls"
 
 // Calls returns the host calls of a server.
-func (n *Node) Calls() *hostcalls.Local { return n.calls }
+func (n *Node) Calls() *hostcalls.Service { return n.calls }

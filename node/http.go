@@ -22,8 +22,8 @@ import (
 	"github.com/windrow-dev/windrow/api/workflows"
 	"github.com/windrow-dev/windrow/cluster/journal"
 	"github.com/windrow-dev/windrow/internal/refusal"
+	"github.com/windrow-dev/windrow/node/connectiontest"
 	"github.com/windrow-dev/windrow/node/doctor"
-	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/inspect"
 	"github.com/windrow-dev/windrow/node/keys"
 	"github.com/windrow-dev/windrow/node/metrics"
@@ -123,9 +123,9 @@ func (n *Node) Backends() api.Backends {
 		Tasks:      tasks,
 		Workflows:  workflows.Backend{Backend: s, Reader: s, RunReader: s},
 		Cluster:    clusterBackend{s, n.keys, n.doctor},
-		Settings:   settingsBackend{s, secrets, n.calls},
+		Settings:   settingsBackend{s, secrets, n.tester},
 		Streams:    streamsBackend{tasks, eventReader{n.journal}},
-		Webhooks:   settingsBackend{s, secrets, n.calls},
+		Webhooks:   settingsBackend{s, secrets, n.tester},
 	}
 }
 
@@ -139,7 +139,7 @@ type (
 	settingsBackend struct {
 		*server.Server
 		sealer
-		*hostcalls.Local
+		*connectiontest.Tester
 	}
 	streamsBackend struct {
 		*taskReader

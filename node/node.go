@@ -34,6 +34,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/node/backups"
 	"github.com/windrow-dev/windrow/node/blobs"
+	"github.com/windrow-dev/windrow/node/connectiontest"
 	"github.com/windrow-dev/windrow/node/doctor"
 	"github.com/windrow-dev/windrow/node/guard"
 	"github.com/windrow-dev/windrow/node/hostcalls"
@@ -47,7 +48,6 @@ import (
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/language"
-	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -104,10 +104,7 @@ type Node struct {
 	egress    egress.Guard // for connections and webhooks
 	public    egress.Guard // for tasks without a connection
 	own       ownAddresses
-	hostCalls interface {
-		worker.HostCallHandler
-		worker.StreamOpener
-	}
+	hostCalls *hostcalls.Handler // nil if the node runs no tasks
 
 	// Only a worker node has this part.
 	servers *workernode.Servers
@@ -122,7 +119,8 @@ type Node struct {
 	scopes    *workerscope.Guard
 	leader    *lead.Leader
 	secrets   *secret.Store
-	calls     *hostcalls.Local
+	calls     *hostcalls.Service
+	tester    *connectiontest.Tester
 	keys      *keys.Manager
 	backups   *backups.Service
 	guard     *guard.Guard // nil without authentication
@@ -184,7 +182,7 @@ func (n *Node) steps() []func(context.Context) error {
 		steps = append(steps, n.openBlobs, n.openReplica, n.openSecrets, n.openLeader, n.openCluster, n.openServices,
 			n.runLeader, n.sweepBlobs, n.watchMemory, n.awaitHost, n.openRunner, n.openDoctor, n.openHTTP)
 	}
-	return append(steps, n.openWorker, n.prepareLanguages)
+	return append(steps, n.openHostCalls, n.openWorker, n.prepareLanguages)
 }
 
 // Server returns the node's access to its cluster, nil on a worker node.
@@ -215,7 +213,7 @@ func (n *Node) onCloseWithin(what string, f func(context.Context) error) {
 	n.closers = append(n.closers, closer{what, f})
 }
 
-// drain lets the attempts finish that run on this node or use its connections. All other parts still work meanwhile.
+// drain lets the attempts finish that run on this node. All other parts still work meanwhile.
 func (n *Node) drain() error {
 	ctx, cancel := context.WithTimeout(context.Background(), drainWithin)
 	defer cancel()
@@ -328,14 +326,7 @@ func (n *Node) openNet(context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("listen for the other nodes (--raft-addr): %w", err)
 	}
-	// Worker nodes use external systems through this listener, so it must close first.
 	n.own.add(n.net.Addr())
-	n.onClose("connections", func() error {
-		if n.calls == nil {
-			return nil
-		}
-		return n.calls.Close()
-	})
 	n.onClose("node-to-node listener", n.net.Close)
 	return nil
 }
@@ -418,7 +409,7 @@ func (n *Node) openDoctor(context.Context) error {
 	}
 	if n.server != nil {
 		n.doctor.Parts = []func(*doctor.Report){n.keys.Examine, n.backups.Examine}
-		n.doctor.Connections = n.calls.ExamineConnections
+		n.doctor.Connections = n.tester.ExamineConnections
 	}
 	n.doctor.Serve()
 	return nil

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/egress"
-	"github.com/windrow-dev/windrow/node/server"
 )
 
 // openEgress creates the guards for external systems.
@@ -19,8 +18,8 @@ func (n *Node) openEgress(context.Context) error {
 	n.own.lookUp = n.lookUpOwn
 	n.public = egress.Guard{Own: n.own.isMachine, Proxy: egress.NewProxy(n.cfg.Proxy), Network: n.parts.Internet}
 	n.egress = egress.Guard{Own: n.own.isNode, Proxy: n.public.Proxy, Network: n.parts.Internet, Allow: allow}
-	// Without a login, all users are on this machine, and can use the proxy themselves.
-	n.egress.TrustProxy = n.cfg.EgressTrustProxy || n.cfg.Auth == "off" && !n.cfg.Insecure
+	// Without a login, all users are on this machine, and can use the proxy themselves. The --auth of a worker node says nothing about that.
+	n.egress.TrustProxy = n.cfg.EgressTrustProxy || n.cfg.Auth == "off" && !n.cfg.Insecure && n.cfg.Role != RoleWorker
 	if n.cfg.servesOnlyThisMachine() {
 		n.egress.Loopback = func() bool { return n.own.current().servers == 1 }
 	}
@@ -41,6 +40,7 @@ type ownAddresses struct {
 
 	mu        sync.Mutex
 	listening []string // as the listeners of this node report them, so never with port 0
+	workers   []string // as a server has last reported them
 	at        time.Time
 	known     *clusterAddresses
 }
@@ -66,11 +66,18 @@ func (o *ownAddresses) add(addr net.Addr) {
 	o.listening, o.known = append(o.listening, addr.String()), nil
 }
 
+// setWorkers replaces the addresses of the cluster's workers.
+func (o *ownAddresses) setWorkers(addrs []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.workers, o.known = addrs, nil
+}
+
 func (o *ownAddresses) current() *clusterAddresses {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.known == nil || time.Since(o.at) >= ownAddressAge {
-		o.known, o.at = o.lookUp(o.listening), time.Now()
+		o.known, o.at = o.lookUp(slices.Concat(o.listening, o.workers)), time.Now()
 	}
 	return o.known
 }
@@ -106,11 +113,9 @@ func (n *Node) lookUpOwn(listening []string) *clusterAddresses {
 			addrs = append(addrs, m.HTTPAddr, m.RaftAddr)
 			found.servers++
 		}
-		for _, w := range n.server.Workers() { // workers pass requests on to the servers
-			addrs = append(addrs, server.ListenersOf(&w)...)
-		}
+		addrs = append(addrs, n.server.WorkerListeners()...) // workers pass requests on to the servers
 	}
-	for _, addr := range addrs {
+	for _, addr := range slices.Compact(slices.Sorted(slices.Values(addrs))) {
 		host, text, err := net.SplitHostPort(addr)
 		port, perr := strconv.ParseUint(text, 10, 16)
 		if err != nil || perr != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/node/backups"
 	"github.com/windrow-dev/windrow/node/blobs"
+	"github.com/windrow-dev/windrow/node/connectiontest"
 	"github.com/windrow-dev/windrow/node/guard"
 	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/keys"
@@ -141,10 +142,10 @@ func (n *Node) openCluster(context.Context) (err error) {
 func (n *Node) openServices(ctx context.Context) (err error) {
 	n.net.HandleCall(callObserved, n.taskReader().answerObserved)
 	n.keys.Serve()
-	n.calls = hostcalls.NewLocal(n.server, n.submitter, n.secrets, n.egress, n.public, n.tracer,
+	n.calls = hostcalls.NewService(n.server, n.submitter, n.secrets, n.tracer,
 		hostcalls.Peers{CanReference: n.scopes.CanReference, Others: n.otherServers, RotateSecretsKey: n.keys.RotateSecretsKey, LacksKeys: n.keys.LacksKeys})
-	n.hostCalls = n.calls
-	n.drains = append(n.drains, n.calls.Drain)
+	n.onClose("host calls", n.calls.Close)
+	n.tester = &connectiontest.Tester{Server: n.server, Submitter: n.submitter}
 	cfg := backups.Config{Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Release: n.cfg.Release, Cluster: n.folder.Cluster}
 	if n.backups, err = backups.New(cfg, n.server, n.keys); err != nil {
 		return err

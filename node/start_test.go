@@ -45,7 +45,7 @@ func TestStart_answersCallersBeforeItHasACluster(t *testing.T) {
 		if n.net == nil {
 			continue
 		}
-		for _, method := range []string{workernode.CallServers, callObserved, doctor.CallExamine, "node.question", "node.restore", "node.key_file", "node.secrets_key"} {
+		for _, method := range []string{workernode.CallServers, callObserved, doctor.CallExamine, "node.host_call", "node.restore", "node.key_file", "node.secrets_key"} {
 			_, err := caller.Call(ctx, n.net.Addr().String(), method, []byte("{}"))
 			var answer *peer.Error
 			switch {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/node/blobs"
+	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/placement"
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue/workerproto"
@@ -18,6 +19,18 @@ import (
 // handBack is the time after which the host hands back waiting tasks, if the running
 // ones have not ended by then.
 const handBack = 10 * time.Millisecond
+
+// openHostCalls lets the attempts on this node reach the cluster and external systems.
+func (n *Node) openHostCalls(context.Context) error {
+	if n.cfg.Role == RoleServer {
+		return nil
+	}
+	n.hostCalls = hostcalls.NewHandler(hostcalls.Config{
+		Client: hostcalls.NewClient(n.calls, n.net, n.otherServers), Egress: n.egress, Public: n.public, BlockWorkers: n.own.setWorkers, Log: n.log,
+	})
+	n.onClose("connections", n.hostCalls.Close)
+	return nil
+}
 
 // openWorker starts this node's worker, unless the node is a server only.
 func (n *Node) openWorker(ctx context.Context) error {

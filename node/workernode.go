@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/connlimit"
-	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/node/workernode"
 )
 
@@ -22,7 +21,6 @@ import (
 // openServers finds the servers of the cluster.
 func (n *Node) openServers(ctx context.Context) error {
 	n.servers = workernode.NewServers(workernode.Config{Net: n.net, Log: n.log, Join: n.cfg.Join, Resolve: n.resolve, Explain: n.explain})
-	n.hostCalls = hostcalls.NewRemote(n.net, n.servers, n.public)
 	if err := n.servers.Refresh(ctx); err != nil {
 		n.log.Info("the cluster is not reachable yet", "err", err)
 	}
@@ -44,6 +42,7 @@ func (n *Node) openProxy(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen for HTTP (--http-addr): %w", err)
 	}
+	n.own.add(ln.Addr())
 	ln = connlimit.RetryAccept(ln, n.log)
 	if tlsConfig != nil {
 		ln = tls.NewListener(ln, tlsConfig)

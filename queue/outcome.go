@@ -123,7 +123,7 @@ const (
 	ErrInvalidOutput  = "invalid_output"       // stdout or OUTPUT does not have the requested format
 	ErrExpression     = "expression_error"     //
 	ErrCrashed        = "sandbox_crashed"      // the sandbox process died for another reason than its deadline
-	ErrWorkerLost     = "worker_lost"          // the worker, or the server that relayed a connection, was lost during the attempt
+	ErrWorkerLost     = "worker_lost"          // the worker was lost during the attempt
 	ErrExpired        = "expired"              // not started before its expiry
 	ErrRevoked        = "revoked"              //
 	ErrCancelled      = "cancelled"            // the guest has cleaned up after a revoke

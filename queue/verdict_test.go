@@ -41,7 +41,7 @@ func TestVerdict_followsFromTheFacts(t *testing.T) {
 		{"conflict after a wait", AttemptEnd{Rejection: &Error{Type: ErrStateConflict}, Retry: once, Durable: true}, ActionRollBack},
 		{"raised conflict after a wait", AttemptEnd{Error: &Error{Type: ErrStateConflict}, Retry: once, Durable: true}, ActionFail},
 		{"lost sandbox", AttemptEnd{Error: &Error{Type: ErrCrashed}, Retry: once}, ActionRedeliver},
-		{"lost relay", AttemptEnd{Error: &Error{Type: ErrWorkerLost}}, ActionRedeliver},
+		{"lost worker", AttemptEnd{Error: &Error{Type: ErrWorkerLost}}, ActionRedeliver},
 		{"lost database", AttemptEnd{Error: &Error{Type: ErrOutage}}, ActionPostpone},
 		{"lost database with early ack", AttemptEnd{Error: &Error{Type: ErrOutage}, AckEarly: true}, ActionRedeliver},
 		{"database lost for too long", AttemptEnd{Error: &Error{Type: ErrOutage}, Outages: OutageBackoff().Max}, ActionFail},

@@ -15,9 +15,9 @@ func (s *ClusterService) Get(ctx context.Context) (*wire.Cluster, error) {
 	return exchange[wire.Cluster](ctx, s.client, http.MethodGet, "/cluster", nil)
 }
 
-// Diagnose examines all nodes, and returns what is wrong.
-func (s *ClusterService) Diagnose(ctx context.Context) (*wire.Diagnosis, error) {
-	return exchange[wire.Diagnosis](ctx, s.client, http.MethodGet, "/cluster/diagnosis", nil)
+// Diagnose examines all nodes, and returns what is wrong. Databases are tested from a worker of a queue, as in ConnectionService.Test.
+func (s *ClusterService) Diagnose(ctx context.Context, queue string) (*wire.Diagnosis, error) {
+	return ask[wire.Diagnosis](ctx, s.client, &request{method: http.MethodGet, path: "/cluster/diagnosis", query: queueQuery(queue)})
 }
 
 // JoinNode adds a node to the cluster. A node that is started with --join does

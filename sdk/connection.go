@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"net/http"
+	"net/url"
 
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -28,10 +29,17 @@ func (s *ConnectionService) Put(ctx context.Context, name string, to wire.Connec
 	return exchange[wire.Connection](ctx, s.client, http.MethodPut, "/connections/"+escape(name), to, options...)
 }
 
-// Test lets a server connect to the external system and log in. A
-// failed test is not an error: its result contains the reason.
-func (s *ConnectionService) Test(ctx context.Context, name string) (*wire.ConnectionTest, error) {
-	return exchange[wire.ConnectionTest](ctx, s.client, http.MethodPost, "/connections/"+escape(name)+"/test", nil)
+// Test lets a worker of a queue connect to the external system and log in. An empty name means the default queue, or
+// another one if no worker serves that. A failed test is not an error: its result contains the reason.
+func (s *ConnectionService) Test(ctx context.Context, name, queue string) (*wire.ConnectionTest, error) {
+	return ask[wire.ConnectionTest](ctx, s.client, &request{method: http.MethodPost, path: "/connections/" + escape(name) + "/test", query: queueQuery(queue)})
+}
+
+func queueQuery(name string) url.Values {
+	if name == "" {
+		return nil
+	}
+	return url.Values{"queue": {name}}
 }
 
 // Delete deletes a connection.

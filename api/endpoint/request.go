@@ -212,6 +212,15 @@ func (req *Request) startTime(limit time.Duration) {
 	req.releases = append(req.releases, cancel)
 }
 
+// QueueName returns the value of ?queue=, which can be empty.
+func (req *Request) QueueName() (string, error) {
+	name := req.Query("queue")
+	if name != "" && !submit.IsName(name) {
+		return "", refusal.New(wire.CodeBadRequest, "invalid queue name %q: %s", Clip(name), submit.NameRules["queue"])
+	}
+	return name, nil
+}
+
 // TakeLong gives the request as much time as an upload.
 func (req *Request) TakeLong() { req.startTime(req.service.Timeouts.Upload) }
 

@@ -24,7 +24,11 @@ func (h *Handlers) getCluster(req *endpoint.Request) error {
 
 // diagnose examines the cluster. It also works without a leader.
 func (h *Handlers) diagnose(req *endpoint.Request) error {
-	d := h.backend.Diagnose(req.Context)
+	queueName, err := req.QueueName()
+	if err != nil {
+		return err
+	}
+	d := h.backend.Diagnose(req.Context, queueName)
 	return req.Send(http.StatusOK, &d)
 }
 

@@ -32,7 +32,9 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits:  endpoint.Filters,
 			Replies: endpoint.Replies(200, "Includes the members and the leader.", endpoint.Of[wire.Cluster]())},
 		{Method: "GET", Path: "/v1/cluster/diagnosis", Do: h.diagnose, Tag: "cluster", Needs: auth.Cluster, Summary: "Find out what is wrong",
-			About:   "Examines the clocks, disks, limits, certificates, versions and sandboxes of all nodes. Also answers without a leader.",
+			About: "Examines the clocks, disks, limits, certificates, versions and sandboxes of all nodes, and tests databases from a worker. " +
+				"Also answers without a leader.",
+			Query:   []string{"test_queue"},
 			Replies: endpoint.Replies(200, "What is wrong, and what to do about it.", endpoint.Of[wire.Diagnosis]())},
 		{Method: "POST", Path: "/v1/cluster/join", Do: h.joinCluster, Tag: "cluster", Needs: auth.Cluster, Summary: "Add a node to the cluster",
 			About:   "Nodes that are started with --join call this themselves.",

@@ -16,8 +16,8 @@ type Backend interface {
 	// LostWorkers lists the workers that were lost during the last day and have not returned.
 	LostWorkers() []queue.WorkerView
 	Status(ctx context.Context) (wire.Cluster, error)
-	// Diagnose examines all nodes that answer.
-	Diagnose(ctx context.Context) wire.Diagnosis
+	// Diagnose examines all nodes that answer, and tests databases from a worker of a queue, whose name can be empty.
+	Diagnose(ctx context.Context, queueName string) wire.Diagnosis
 	Join(ctx context.Context, j wire.Join) (wire.Cluster, error)
 	// Transfer makes another node the leader, any if to is empty.
 	Transfer(ctx context.Context, to string) error

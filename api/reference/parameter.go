@@ -101,6 +101,8 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"reuse_ids": named("query", "reuse_ids", "Pass the ids that the calls choose on to the new tasks, if the earlier tasks with these ids have ended.",
 			flag),
 		"dry_run": named("query", "dry_run", "Only check the definition and show the result, without saving it.", flag),
+		"test_queue": named("query", "queue", "The queue whose workers test connections. By default, it is default, or another one if no worker serves that.",
+			text(patternLine+"|^$", "default")),
 		"state_task": named("query", "task", "The task that the key belongs to. Without it, the key is shared by all tasks of the namespace. "+
 			"Lists then contain the keys of all tasks.", text("", "orders.sync")),
 		"path":   named("query", "path", "The absolute path of the file.", text("", "/tmp/report.csv")),

@@ -96,7 +96,15 @@ func (h *Handlers) testConnection(req *endpoint.Request) error {
 	if _, ok := h.backend.Document(command.KindConnection, req.Namespace, req.Name, 0); !ok {
 		return h.connections().missing(req)
 	}
-	result := h.backend.TestConnection(req.Context, req.Namespace, req.Name)
+	queueName, err := req.QueueName()
+	if err != nil {
+		return err
+	}
+	req.TakeLong()
+	result, err := h.backend.TestConnection(req.Context, req.Namespace, req.Name, queueName)
+	if err != nil {
+		return err
+	}
 	return req.Send(http.StatusOK, &result)
 }
 

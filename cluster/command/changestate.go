@@ -38,4 +38,5 @@ type SaveTaskCheckpoint struct {
 	ID    queue.ID
 	Fence queue.Fence // fence of the attempt's assignment
 	Value []byte      // JSON; empty deletes the checkpoint
+	Idem *Idempotency // keeps a delayed duplicate from replacing a newer value
 }

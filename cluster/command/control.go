@@ -59,6 +59,7 @@ type DeleteDocument struct {
 	Version   uint32 // 0 for all
 	// Declared is set for a module, to delete its workflows and schedules with it: all of them, or nothing.
 	Declared *Declared
+	Idem     *Idempotency
 }
 
 // Declared names what the manifest of a module's version declares.

@@ -68,12 +68,22 @@ func (n *Net) Scope() *Scope {
 	return scopeOf(cert.Leaf)
 }
 
-type scopeKey struct{}
+// callerKey is the context key for the identity of the node whose call or stream a handler serves.
+type callerKey struct{}
 
 // ScopeFrom returns the scope of the node whose call or stream a handler serves.
 func ScopeFrom(ctx context.Context) *Scope {
-	s, _ := ctx.Value(scopeKey{}).(*Scope)
-	return s
+	who, _ := ctx.Value(callerKey{}).(identity)
+	return who.scope
+}
+
+// CallerFrom returns the id of that node. Only a certificate with a scope proves it; other nodes state their own.
+func CallerFrom(ctx context.Context) string {
+	who, _ := ctx.Value(callerKey{}).(identity)
+	if who.scope != nil {
+		return who.scope.Node
+	}
+	return who.node
 }
 
 // Allows reports whether the worker can run the tasks of a namespace.

@@ -78,7 +78,7 @@ func (n *Net) serveStream(s *framed) {
 		n.log.Warn("rejected a stream from another node", "kind", string(kind), "node", s.who.node, "err", err)
 		return
 	}
-	serve(context.WithValue(n.ctx, scopeKey{}, s.who.scope), s)
+	serve(context.WithValue(n.ctx, callerKey{}, s.who), s)
 }
 
 // route names an outgoing session.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/internal/mail"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -94,15 +95,17 @@ func (s *Store) decrypt(r *reader, namespace, name string, body *command.Connect
 	}
 	raw, err := s.Keys.Open(body.Sealed, command.KindConnection, namespace, name, body.Target())
 	var own command.ConnectionSecrets
-	if err != nil || json.Unmarshal(raw, &own) != nil {
+	if err == nil && json.Unmarshal(raw, &own) != nil {
+		err = keyring.ErrDamaged
+	}
+	if err != nil {
 		s.Log.Warn("the secrets of a connection cannot be decrypted", "namespace", namespace, "connection", name, "err", err)
-		return nil, fmt.Errorf("the secrets of connection %s cannot be decrypted: run windrow cluster secrets-key rotate, which gives all servers the same keys",
-			name)
+		return nil, fmt.Errorf("the secrets of connection %s cannot be decrypted (%w): %s", name, err, shareKeys)
 	}
 	return t, s.fill(r, t, &own)
 }
 
-// maxCredentials limits the credentials of a connection, because a server searches responses for each one.
+// maxCredentials limits the credentials of a connection, because a worker searches responses for each one.
 const maxCredentials = 100
 
 // fill adds the secrets to a target. It replaces references such as ${secrets.NAME}.

@@ -1,6 +1,6 @@
 // Package secret reads secrets and connections with their credentials. It decides which
 // of them a task can use. It runs on servers, which have the key; values leave them
-// only with the requests that need them.
+// only for the attempts that need them.
 package secret
 
 import (
@@ -25,7 +25,7 @@ type Documents interface {
 }
 
 // Store reads secrets and connections. The errors of its methods are for users: they
-// contain no secrets.
+// contain no secrets. They wrap keyring.ErrUnknownKey if another server may be able to answer.
 type Store struct {
 	Documents Documents
 	Keys      *keyring.Keyring
@@ -62,10 +62,12 @@ func readSecret(r *reader, namespace, name string) (*command.Secret, error) {
 	return &body, nil
 }
 
+const shareKeys = "run windrow cluster secrets-key rotate, which gives all servers the same keys"
+
 func (s *Store) decryptSecret(body *command.Secret, namespace, name string) (string, error) {
 	raw, err := s.Keys.Open(body.Sealed, command.KindSecret, namespace, name)
 	if err != nil {
-		return "", fmt.Errorf("secret %s cannot be decrypted: run windrow cluster secrets-key rotate, which gives all servers the same keys", name)
+		return "", fmt.Errorf("secret %s cannot be decrypted (%w): %s", name, err, shareKeys)
 	}
 	return string(raw), nil
 }

@@ -2,11 +2,13 @@ package secret
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/windrow-dev/windrow/cluster/command"
+	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -48,8 +50,8 @@ func (s *Store) ForStream(task *queue.Spec, host string, port int) (*Target, err
 	case wanted.isAWS():
 		return nil, fmt.Errorf("connections %s lead to AWS: choose one with endpoint_url=%q", strings.Join(found, " and "), "http://"+found[0])
 	}
-	if t := openDatabases(found, func(name string) (*Target, error) { return s.openNamed(task, g, name) }); t != nil {
-		return t, nil
+	if t, err := openDatabases(found, func(name string) (*Target, error) { return s.openNamed(task, g, name) }); t != nil || err != nil {
+		return t, err
 	}
 	return nil, fmt.Errorf("the task names several connections for %s (%s): choose one by using its name as the host, such as %q",
 		wanted, strings.Join(found, ", "), found[0])
@@ -108,26 +110,29 @@ func (s *Store) openHost(task *queue.Spec, wanted address) (*Target, error) {
 	case 1:
 		return s.open(task, found[0])
 	}
-	if t := openDatabases(found, func(name string) (*Target, error) { return s.open(task, name) }); t != nil {
-		return t, nil
+	if t, err := openDatabases(found, func(name string) (*Target, error) { return s.open(task, name) }); t != nil || err != nil {
+		return t, err
 	}
 	return nil, fmt.Errorf("there are several connections for %s (%s): choose one by using its name as the host", wanted, strings.Join(found, ", "))
 }
 
 // openDatabases returns the first of several connections to one server, with the others. It returns nil
-// unless all of them can be used, and a driver says which one it means.
-func openDatabases(names []string, open func(name string) (*Target, error)) *Target {
+// unless all of them can be used, and a driver says which one it means. The only error is that of a missing key.
+func openDatabases(names []string, open func(name string) (*Target, error)) (*Target, error) {
 	var all []*Target
 	for _, name := range names {
 		t, err := open(name)
+		if errors.Is(err, keyring.ErrUnknownKey) {
+			return nil, err
+		}
 		if err != nil || len(all) > 0 && !canChoose(all[0], t) {
-			return nil
+			return nil, nil //nolint:nilerr // the caller reports that the address is ambiguous
 		}
 		all = append(all, t)
 	}
 	first := *all[0]
 	first.Others = all[1:]
-	return &first
+	return &first, nil
 }
 
 // canChoose reports whether a driver chooses between two connections. With Redis, it selects the

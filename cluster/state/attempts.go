@@ -285,16 +285,18 @@ func (as *attempts) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Re
 	if t == nil || t.assignment == nil || t.assignment.fence != c.Fence {
 		return *command.Refuse(command.CodeSession, "attempt_outdated")
 	}
-	if len(c.Value) == 0 {
-		as.tasks.dropTaskCheckpoint(t)
+	return as.once(c, t.spec.Namespace, c.Idem, func() command.Result {
+		if len(c.Value) == 0 {
+			as.tasks.dropTaskCheckpoint(t)
+			return command.Result{}
+		}
+		as.entry.Put(keys.TaskCheckpoint(t.ref().call), c.Value)
+		if t.flags&flagTaskCheckpoint == 0 {
+			t.flags |= flagTaskCheckpoint
+			as.dirty.task(t)
+		}
 		return command.Result{}
-	}
-	as.entry.Put(keys.TaskCheckpoint(t.ref().call), c.Value)
-	if t.flags&flagTaskCheckpoint == 0 {
-		t.flags |= flagTaskCheckpoint
-		as.dirty.task(t)
-	}
-	return command.Result{}
+	})
 }
 
 // admitFiles returns an error if no more attempts can change the files of a run. r can be nil.
@@ -324,15 +326,21 @@ func (as *attempts) saveReplayLog(c *command.SaveRecord) command.Result {
 	}
 	f := t.ensureContinuation()
 	as.dirty.task(t)
-	if refused := as.admission.admitReplayLog(t.spec.Namespace, &f.record, &c.Record); refused != nil {
-		return *refused
-	}
-	f.record.replace(as.ledger, t.spec.Namespace, t.ref().call, keys.KindRecord, &c.Record)
-	if f.wait != nil {
-		f.wait.fixed = true
-	}
-	if f.commits.report(c.Record.Commits) {
-		t.madeProgress()
+	r := as.once(c, t.spec.Namespace, c.Idem, func() command.Result {
+		if refused := as.admission.admitReplayLog(t.spec.Namespace, &f.record, &c.Record); refused != nil {
+			return *refused
+		}
+		f.record.replace(as.ledger, t.spec.Namespace, t.ref().call, keys.KindRecord, &c.Record)
+		if f.wait != nil {
+			f.wait.fixed = true
+		}
+		if f.commits.report(c.Record.Commits) {
+			t.madeProgress()
+		}
+		return command.Result{}
+	})
+	if r.Code != command.OK {
+		return r
 	}
 	f.markerID = cmp.Or(f.markerID, as.runTable.lineageOf(t.ref()))
 	return command.Result{IDs: []queue.ID{f.markerID}, Version: f.commits.series}

@@ -222,7 +222,7 @@ func (m *Machine) do(c command.Command) command.Result {
 	case *command.PutWorkflow:
 		return m.documents.putScheduledWorkflow(c)
 	case *command.DeleteDocument:
-		return m.documents.deleteDocument(c)
+		return m.once(c, c.Namespace, c.Idem, func() command.Result { return m.documents.deleteDocument(c) })
 	case *command.RevokeToken:
 		return token.Revoke(&m.entry, m.catalog, c.ID, m.documents.deleteDocument)
 	case *command.Purge:

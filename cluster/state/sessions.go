@@ -121,7 +121,7 @@ func (ss *sessions) stepEnding(e *ending) bool {
 	return true
 }
 
-// releaseLostAssignment decides about an unassigned task whose worker, sandbox or relay was lost. Only an attempt
+// releaseLostAssignment decides about an unassigned task whose worker or sandbox was lost. Only an attempt
 // that is known to have begun counts as a delivery. A task with AckEarly fails
 // in any case, because it must run at most once.
 func (ss *sessions) releaseLostAssignment(t *task, worker string, begun bool, lost *queue.Outcome) {

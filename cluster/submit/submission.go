@@ -189,6 +189,9 @@ func encodePayload(p *queue.Payload) []byte {
 // routes, then from the queue. If complete is set, it checks the arguments against the task's
 // schema. It returns the options that the call overrides.
 func (b *submission) applyDefaults(ctx context.Context, c *wire.Call, complete bool) (overrides []string, err error) {
+	if c.Task == ConnectionTest && !SenderOf(ctx).TestsConnections {
+		return nil, refusal.New(wire.CodeForbidden, "%s cannot be called directly: use windrow connection test", c.Task)
+	}
 	if name, ok := strings.CutPrefix(c.Task, queue.Builtin+"."); ok {
 		if known, err := b.submitter.builtin(ctx, name); err != nil || !known {
 			b.task, b.found = "", taskName{module: queue.Builtin, task: name}

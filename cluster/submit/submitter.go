@@ -149,7 +149,13 @@ type Sender struct {
 	Token, Digest string
 	// NoBuiltin forbids calls of built-in tasks, whose arguments are code, such as SQL.
 	NoBuiltin bool
+	// TestsConnections allows calls of ConnectionTest.
+	TestsConnections bool
 }
+
+// ConnectionTest is the built-in task that tests a connection. Only servers call it, because it brings the
+// credentials to a worker whichever modules the connection allows.
+const ConnectionTest = queue.Builtin + ".test_connection"
 
 type senderKey struct{}
 

@@ -1,5 +1,5 @@
 // Package egress connects to external systems on behalf of users, who must not
-// reach the servers' internal network. It checks the address when a connection
+// reach the nodes' internal network. It checks the address when a connection
 // is made, after the name was resolved. So a name, a redirect or a second
 // lookup cannot bypass the check.
 package egress

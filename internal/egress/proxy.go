@@ -95,7 +95,7 @@ func (g *Guard) dialForRequest(ctx context.Context, network, address string) (ne
 	}
 	conn, err := g.Tunnel(ctx, network, address)
 	if errors.Is(err, ErrProxy) {
-		err = fmt.Errorf("%w. If it needs host names, start the servers with --egress-trust-proxy", err)
+		err = fmt.Errorf("%w. If it needs host names, start windrowd with --egress-trust-proxy", err)
 	}
 	return conn, err
 }

@@ -27,15 +27,18 @@ type examined struct {
 }
 
 // Diagnose implements nodes.Backend.
-func (d *Doctor) Diagnose(ctx context.Context) wire.Diagnosis {
+func (d *Doctor) Diagnose(ctx context.Context, queue string) wire.Diagnosis {
 	ctx, cancel := context.WithTimeout(ctx, diagnoseWithin)
 	defer cancel()
 	status, err := d.Server.Status(ctx)
 	if err != nil { // it has no reason to fail
 		status = wire.Cluster{}
 	}
-	connections := make(chan []wire.Finding)
-	go func() { connections <- d.Connections(ctx) }()
+	var connections []wire.Finding
+	var tests sync.WaitGroup
+	if status.Leader != "" { // the tests are tasks
+		tests.Go(func() { connections = d.Connections(ctx, queue) })
+	}
 	nodes := d.examineAll(ctx, &status)
 	out := wire.Diagnosis{Findings: append([]wire.Finding{}, diagnoseCluster(&status, len(d.Server.Workers()))...)} // never null
 	versions := map[string][]string{}
@@ -45,7 +48,8 @@ func (d *Doctor) Diagnose(ctx context.Context) wire.Diagnosis {
 		versions[e.Version] = append(versions[e.Version], e.Node)
 	}
 	out.Findings = append(append(out.Findings, compareClocks(nodes)...), compareVersions(versions)...)
-	out.Findings = append(out.Findings, <-connections...)
+	tests.Wait()
+	out.Findings = append(out.Findings, connections...)
 	slices.SortStableFunc(out.Findings, func(a, b wire.Finding) int { return cmp.Compare(a.Severity, b.Severity) }) // "error" precedes "warning"
 	return out
 }

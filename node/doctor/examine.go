@@ -31,7 +31,7 @@ type Doctor struct {
 	// Parts add the findings of other parts of the node.
 	Parts []func(*Report)
 	// Connections returns the findings about the connections of the cluster. It is nil on a worker node.
-	Connections func(context.Context) []wire.Finding
+	Connections func(ctx context.Context, queue string) []wire.Finding
 }
 
 // Serve starts to answer the doctors of other nodes.

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
+	"github.com/windrow-dev/windrow/api"
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/secret"
@@ -15,8 +17,6 @@ import (
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/capability"
-	"github.com/windrow-dev/windrow/runtime/connect"
-	"github.com/windrow-dev/windrow/runtime/connect/aws"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -26,7 +26,6 @@ type clusterCalls struct {
 	server    *server.Server
 	submitter *submit.Submitter
 	secrets   *secret.Store
-	aws       *aws.Protocol
 	lacksKeys func() bool
 }
 
@@ -81,11 +80,24 @@ func (c clusterCalls) propose(ctx context.Context, task queue.ID, what string, c
 	return c.refusal(task, what, cmd, &r, err)
 }
 
+// isOutage reports whether an HTTP status says that the cluster cannot answer at the moment.
+func isOutage(status int) bool {
+	return status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout
+}
+
+// markOutage wraps an error in capability.ErrUnavailable if the API would tell its clients to try again.
+func markOutage(err error) error {
+	if err != nil && isOutage(api.Problem(err).Status) {
+		return fmt.Errorf("%w: %w", capability.ErrUnavailable, err)
+	}
+	return err
+}
+
 // refusal returns the error for the guest if a command has not taken effect.
 func (c clusterCalls) refusal(task queue.ID, what string, cmd command.Command, r *command.Result, err error) error {
 	_, changesState := cmd.(*command.ChangeState)
 	switch {
-	case errors.Is(err, command.ErrNoLeader), errors.Is(err, command.ErrUnknownOutcome):
+	case errors.Is(markOutage(err), capability.ErrUnavailable):
 		return capability.ErrUnavailable
 	case err != nil:
 		c.server.Log.Error("a command of a task cannot be stored", "task", task, "what", what, "err", err)
@@ -102,7 +114,7 @@ func (c clusterCalls) refusal(task queue.ID, what string, cmd command.Command, r
 
 // SaveCheckpoint implements capability.Cluster.
 func (c clusterCalls) SaveCheckpoint(ctx context.Context, task queue.ID, fence queue.Fence, value []byte) error {
-	return c.propose(ctx, task, "task checkpoint", &command.SaveTaskCheckpoint{ID: task, Fence: fence, Value: value})
+	return c.propose(ctx, task, "task checkpoint", &command.SaveTaskCheckpoint{ID: task, Fence: fence, Value: value, Idem: idempotencyOf(ctx)})
 }
 
 // Checkpoint implements capability.Cluster.
@@ -151,50 +163,34 @@ func (c clusterCalls) ChangeState(ctx context.Context, task queue.ID, fence queu
 
 // DescribeConnection implements capability.Cluster.
 func (c clusterCalls) DescribeConnection(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error) {
-	spec, err := c.user(ctx, task, fence, name)
+	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Stale)
+	if err == nil {
+		err = c.checkStarter(&t, name)
+	}
 	if err != nil {
 		return nil, err
 	}
-	d, err := c.secrets.Describe(spec, name)
+	d, err := c.secrets.Describe(&t.Spec, name)
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(d)
 }
 
-// Connection implements capability.Cluster.
-func (c clusterCalls) Connection(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*connect.Target, error) {
-	spec, err := c.user(ctx, task, fence, name)
-	if err != nil {
-		return nil, err
-	}
-	conn, err := c.secrets.ForTask(spec, name)
-	if err != nil {
-		return nil, c.denial(spec, name, err)
-	}
-	target := c.targetOf(conn)
-	target.Optional = c.secrets.IsOptional(spec, name)
-	return target, nil
-}
-
-// user returns the task of an attempt that uses a connection. A built-in task can use all
-// connections. If the code of a module has started it, it can use only those of that code.
-func (c clusterCalls) user(ctx context.Context, task queue.ID, fence queue.Fence, connection string) (*queue.Spec, error) {
-	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Stale)
-	if err != nil {
-		return nil, err
-	}
+// checkStarter limits the connections of a built-in task. It can use all of them, unless the code of a
+// module has started it. It can then use only those of that code.
+func (c clusterCalls) checkStarter(t *queue.View, connection string) error {
 	if t.Spec.Module != queue.Builtin {
-		return &t.Spec, nil
+		return nil
 	}
-	starter, err := c.starter(&t)
+	starter, err := c.starter(t)
 	if err != nil || starter == nil {
-		return &t.Spec, err
+		return err
 	}
 	if err := c.secrets.CheckStarter(t.Spec.Namespace, starter, connection); err != nil {
-		return nil, c.denial(&t.Spec, connection, err)
+		return c.denial(&t.Spec, connection, err)
 	}
-	return &t.Spec, nil
+	return nil
 }
 
 // errNoStarter refuses a built-in task if its rights are unknown.
@@ -286,11 +282,11 @@ func (c clusterCalls) StartRun(ctx context.Context, task queue.ID, fence queue.F
 	}
 	run, err := c.submitter.Detached(ctx, &t, labels, &queue.ChildRun{ID: id, Canvas: canvas})
 	if err != nil || run == nil {
-		return err
+		return markOutage(err)
 	}
 	for cmd, err := range run.Commands(&command.Idempotency{Route: "start", Key: id.String(), Brief: true}) {
 		if err != nil {
-			return err
+			return markOutage(err)
 		}
 		switch cmd := cmd.(type) {
 		case *command.Submit:

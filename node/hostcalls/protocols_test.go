@@ -12,7 +12,7 @@ func TestProtocols_matchConnectionTypes(t *testing.T) {
 	all := protocols(connect.Options{Log: slog.New(slog.DiscardHandler)}, nil)
 	for _, c := range wire.ConnectionTypes() {
 		if _, ok := all[c.Name].(connect.Tester); !ok {
-			t.Errorf("connection type %s has no protocol that implements connect.Tester: add it to protocols in local.go", c.Name)
+			t.Errorf("connection type %s has no protocol that implements connect.Tester: add it to protocols in handler.go", c.Name)
 		}
 	}
 	for name, protocol := range all {

@@ -65,7 +65,27 @@ func (g generations) ring(active string) recordkey.Ring {
 
 // Key implements capability.Records. It returns an encoded recordkey.Ring. The first call of a namespace after a rotation
 // creates the next generation. A server that lacks the secrets key, as after it has joined, asks the others.
-func (c *recordCalls) Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error) {
+func (c *recordCalls) Key(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error) {
+	return c.key(ctx, task, fence, false)
+}
+
+// callRecordKey asks another server for the keys of the attempt in a worker.HostCall. The response is a capability.Reply.
+const callRecordKey = "node.record_key"
+
+// serveKey answers callRecordKey.
+func (c *recordCalls) serveKey(ctx context.Context, raw []byte) ([]byte, error) {
+	var q worker.HostCall
+	if err := json.Unmarshal(raw, &q); err != nil {
+		return nil, err
+	}
+	ring, err := c.key(ctx, q.ID, q.Fence, true)
+	if errors.Is(err, capability.ErrUnavailable) {
+		return nil, err
+	}
+	return json.Marshal(capability.ReplyOf(ring, err))
+}
+
+func (c *recordCalls) key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error) {
 	t, err := c.syncedAttempt(ctx, task, fence, endpoint.Linearizable) // sees every rotation that has completed
 	if err != nil {
 		return nil, err
@@ -115,11 +135,11 @@ const askWithin = 3 * time.Second
 
 // keyOfOthers returns errNoRecordKey only if all other servers say that they lack the key.
 func (c *recordCalls) keyOfOthers(ctx context.Context, t *queue.View) ([]byte, error) {
-	request, _ := json.Marshal(&worker.HostCall{ID: t.ID, Fence: t.Fence, Op: worker.OpRecordKey, Data: []byte("forwarded")}) // it always encodes
+	request, _ := json.Marshal(&worker.HostCall{ID: t.ID, Fence: t.Fence}) // it always encodes
 	missing := errNoRecordKey
 	for _, addr := range c.Others() {
 		ctx, cancel := context.WithTimeout(ctx, askWithin)
-		raw, err := c.server.Net.Call(ctx, addr, callHostCall, request)
+		raw, err := c.server.Net.Call(ctx, addr, callRecordKey, request)
 		cancel()
 		var reply capability.Reply
 		if err != nil || json.Unmarshal(raw, &reply) != nil {
@@ -180,7 +200,7 @@ func (c *recordCalls) Save(ctx context.Context, task queue.ID, fence queue.Fence
 	if slices.ContainsFunc(r.Blobs(), func(digest string) bool { return !c.CanReference(ctx, digest) }) {
 		return nil, errors.New("the record names a blob that this worker has not stored")
 	}
-	save := &command.SaveRecord{ID: task, Fence: fence, Record: r}
+	save := &command.SaveRecord{ID: task, Fence: fence, Record: r, Idem: idempotencyOf(ctx)}
 	result, _, err := c.server.Propose(ctx, save)
 	if err := c.refusal(task, "record", save, &result, err); err != nil {
 		return nil, err
@@ -198,14 +218,14 @@ type OpenedRecord struct {
 
 // OpenRecord returns the record of a task's last wait, or that of its last failed attempt. It reports whether there is one.
 // The caller checks the user's right to read it.
-func (l *Local) OpenRecord(ctx context.Context, namespace string, task queue.ID, failed bool) (o OpenedRecord, ok bool, err error) {
-	r, call, ok, err := l.server.Record(namespace, task, failed)
+func (s *Service) OpenRecord(ctx context.Context, namespace string, task queue.ID, failed bool) (o OpenedRecord, ok bool, err error) {
+	r, call, ok, err := s.server.Record(namespace, task, failed)
 	if !ok || err != nil {
 		return o, false, err
 	}
 	o.Code = r.Code
 	var base []byte
-	values := blobs.Values{Store: l.server.Blobs}
+	values := blobs.Values{Store: s.server.Blobs}
 	if r.Blob != "" {
 		r.Data, err = values.Get(ctx, r.Blob)
 	}
@@ -215,11 +235,11 @@ func (l *Local) OpenRecord(ctx context.Context, namespace string, task queue.ID,
 	if err != nil {
 		return o, false, fmt.Errorf("fetch the record: %w", err)
 	}
-	keys, _, err := l.cluster.recordKeys(namespace)
+	keys, _, err := s.cluster.recordKeys(namespace)
 	if err != nil {
 		return o, false, fmt.Errorf("read the key of the records: %w", err)
 	}
-	o.Keys = keys.ring(l.secrets.Keys.Encrypting())
+	o.Keys = keys.ring(s.secrets.Keys.Encrypting())
 	o.Data, o.Secrets, err = o.Keys.OpenRecord(base, r.Data, call.String())
 	return o, err == nil, err
 }

@@ -1,23 +1,18 @@
 package hostcalls
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/url"
-	"strconv"
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/submit"
-	"github.com/windrow-dev/windrow/internal/egress"
+	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/connect"
-	"github.com/windrow-dev/windrow/runtime/connect/aws"
-	"github.com/windrow-dev/windrow/runtime/connect/tcp"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -79,7 +74,7 @@ func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queu
 	case ask.Value == nil && c.secrets.Variable(spec.Namespace, ask.Name) == nil:
 		return nil
 	case ask.Value == nil:
-		return c.propose(ctx, task, "variable", &command.DeleteDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name})
+		return c.propose(ctx, task, "variable", &command.DeleteDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Idem: idempotencyOf(ctx)})
 	case !submit.IsName(ask.Name):
 		return fmt.Errorf("%.200q is not the name of a variable: %s", ask.Name, submit.NameRules["variable"])
 	case len(ask.Value) > queue.MaxInline:
@@ -89,7 +84,7 @@ func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queu
 		return err
 	}
 	v := command.Variable{Value: ask.Value, Description: ask.Description}
-	put := &command.PutDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Body: v.Body()}
+	put := &command.PutDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Body: v.Body(), Idem: idempotencyOf(ctx)}
 	if ask.IfAbsent {
 		put.IfVersion = command.NoVersion
 	}
@@ -114,11 +109,11 @@ func (c clusterCalls) Environment(ctx context.Context, task queue.ID, fence queu
 }
 
 // UploadEnvironment returns the environment with which an upload is imported. See upload.Receiver.
-func (l *Local) UploadEnvironment(ctx context.Context, namespace, module string, env map[string]string) (map[string]string, []string, error) {
-	if err := l.server.CatchUp(ctx); err != nil {
+func (s *Service) UploadEnvironment(ctx context.Context, namespace, module string, env map[string]string) (map[string]string, []string, error) {
+	if err := s.server.CatchUp(ctx); err != nil {
 		return nil, nil, err
 	}
-	e, err := l.secrets.Environment(namespace, module, env)
+	e, err := s.secrets.Environment(namespace, module, env)
 	if err != nil {
 		return nil, nil, refusal.New(wire.CodeInvalidModule, "%v", err)
 	}
@@ -126,38 +121,8 @@ func (l *Local) UploadEnvironment(ctx context.Context, namespace, module string,
 }
 
 // UploadSettings returns the settings with which a DAG folder is imported. See upload.Receiver.
-func (l *Local) UploadSettings(namespace, module string) (json.RawMessage, error) {
-	return l.secrets.UploadSettings(namespace, module)
-}
-
-// Presign implements capability.Settings. If the task has no connection for the URL, the answer says so,
-// because the task can have a key of its own.
-func (c clusterCalls) Presign(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error) {
-	var ask aws.Presigning
-	if err := json.Unmarshal(request, &ask); err != nil {
-		return nil, fmt.Errorf("PRESIGN accepts {method, url, headers, expires}: %w", err)
-	}
-	u, err := url.Parse(ask.URL)
-	if err != nil {
-		return nil, fmt.Errorf("%.200q is not a valid URL", ask.URL)
-	}
-	spec, err := c.user(ctx, task, fence, u.Hostname())
-	if err != nil {
-		return nil, err
-	}
-	port, _ := strconv.Atoi(cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])) // 0 matches no connection
-	found, err := c.secrets.ForStream(spec, u.Hostname(), port)
-	if err == nil && found.Type != wire.ConnectionAWS {
-		err = fmt.Errorf("connection %s has type %s, not aws", found.Name, found.Type)
-	}
-	if err != nil {
-		return json.Marshal(map[string]string{"no_connection": err.Error()})
-	}
-	signed, err := c.aws.Presign(ctx, c.targetOf(found), &ask)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(map[string]string{"url": signed})
+func (s *Service) UploadSettings(namespace, module string) (json.RawMessage, error) {
+	return s.secrets.UploadSettings(namespace, module)
 }
 
 // destination is the argument of CONNECT and RESOLVE.
@@ -167,15 +132,11 @@ type destination struct {
 	HostTLS bool   `json:"host_tls"`
 }
 
-func readDestination(q *worker.HostCall) (to destination, err error) {
-	if json.Unmarshal(q.Data, &to) != nil || to.Host == "" {
-		return to, &connect.Error{Kind: connect.Denied, Message: `CONNECT accepts {"host": NAME, "port": NUMBER}`}
-	}
-	return to, nil
-}
-
 // denial returns the error for a task that has no access to a host. It fails the attempt, unless the task can do without the host.
 func (c clusterCalls) denial(task *queue.Spec, host string, cause error) error {
+	if errors.Is(cause, keyring.ErrUnknownKey) { // it says nothing about the task
+		return cause
+	}
 	if c.secrets.IsOptional(task, host) {
 		return &connect.Error{Kind: connect.Denied, Message: cause.Error()}
 	}
@@ -184,29 +145,4 @@ func (c clusterCalls) denial(task *queue.Spec, host string, cause error) error {
 		message += fmt.Sprintf(". If the task can do without this host, add %.255q to the project's optional-hosts", host)
 	}
 	return &connect.Error{Kind: connect.Missing, Message: message}
-}
-
-// openPublic opens a stream to a public host on this node. It needs no credentials, so its bytes pass no server.
-func openPublic(ctx context.Context, guard *egress.Guard, sessions *connect.Limit, q *worker.HostCall) (connect.Session, error) {
-	to, err := readDestination(q)
-	if err != nil {
-		return nil, err
-	}
-	host, err := egress.CanonicalHost(to.Host) // the spelling that the server has checked
-	if err != nil {
-		return nil, &connect.Error{Kind: connect.Denied, Message: err.Error()}
-	}
-	return sessions.Open(q.Namespace, func() (connect.Session, error) { return tcp.OpenPublic(ctx, guard, host, to.Port) })
-}
-
-// CheckPublic implements capability.Settings.
-func (c clusterCalls) CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error) {
-	spec, err := c.specOf(ctx, task, fence, endpoint.Stale)
-	if err != nil {
-		return "", err
-	}
-	if err := c.secrets.CheckPublic(spec, host); err != nil {
-		return "", c.denial(spec, host, err)
-	}
-	return spec.Namespace, nil
 }

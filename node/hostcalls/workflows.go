@@ -231,7 +231,7 @@ func (w workflowCalls) Result(ctx context.Context, task queue.ID, fence queue.Fe
 	}
 	f, _, err := w.cluster.server.Blobs.OpenValue(ctx, v.ResultBlob)
 	if err != nil {
-		return nil, fmt.Errorf("the result of task %s cannot be read: %w", q.Task, err)
+		return nil, fmt.Errorf("the result of task %s cannot be read: %w", q.Task, markOutage(err))
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if _, err := io.CopyN(io.Discard, f, int64(q.Offset)); err != nil {
@@ -260,7 +260,7 @@ func (w workflowCalls) Trigger(ctx context.Context, task queue.ID, fence queue.F
 	in := &wire.WorkflowStart{Params: q.Params, LogicalDate: q.LogicalDate, Labels: q.Labels, Note: q.Note}
 	start, err := w.cluster.submitter.StartRun(ctx, &d, in, "task:"+task.String())
 	if err != nil {
-		return nil, err
+		return nil, markOutage(err)
 	}
 	start.Idem = &command.Idempotency{Route: "trigger", Key: id, Brief: true}
 	r, _, err := w.cluster.server.Propose(ctx, start)

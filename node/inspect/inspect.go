@@ -35,13 +35,13 @@ const (
 // Records implements tasks.Records.
 type Records struct {
 	server *server.Server
-	calls  *hostcalls.Local
+	calls  *hostcalls.Service
 	router *placement.Router
 	turns  chan struct{}
 }
 
 // New returns the records of a server.
-func New(s *server.Server, calls *hostcalls.Local, router *placement.Router) *Records {
+func New(s *server.Server, calls *hostcalls.Service, router *placement.Router) *Records {
 	return &Records{server: s, calls: calls, router: router, turns: make(chan struct{}, maxOpen)}
 }
 

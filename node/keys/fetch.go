@@ -25,7 +25,7 @@ func (m *Manager) CatchUp(ctx context.Context, others func() []string) {
 		return err == nil
 	})
 	if lacks := m.missing(); len(lacks) > 0 && ctx.Err() == nil {
-		m.server.Log.Error("this server lacks keys for secrets, so tasks that need them will fail", "keys", lacks,
+		m.server.Log.Error("this server lacks keys for secrets, so tasks depend on the other servers for them", "keys", lacks,
 			"fix", "restart it with a --secrets-key-file that contains them, or run windrow cluster secrets-key rotate")
 	}
 }

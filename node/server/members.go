@@ -98,6 +98,14 @@ func ListenersOf(w *queue.WorkerView) (addrs []string) {
 	return addrs
 }
 
+// WorkerListeners returns the addresses on which the nodes of all workers listen.
+func (s *Server) WorkerListeners() (addrs []string) {
+	for _, w := range s.Workers() {
+		addrs = append(addrs, ListenersOf(&w)...)
+	}
+	return addrs
+}
+
 // AddrOf returns the address of a worker's node, empty if it is unknown.
 func (s *Server) AddrOf(worker string) string {
 	for _, w := range s.Workers() {

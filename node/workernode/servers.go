@@ -100,7 +100,7 @@ func (s *Servers) RefreshSoon(ctx context.Context) error {
 // followEvery is the interval at which Follow updates the list.
 const followEvery = 10 * time.Second
 
-// Follow keeps the list current until ctx ends, so that new servers relay their share of the connections.
+// Follow keeps the list current until ctx ends, so that the worker can use new servers, and its tasks cannot reach them.
 func (s *Servers) Follow(ctx context.Context) {
 	for {
 		select {

@@ -29,6 +29,7 @@ import (
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/capability"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -167,17 +168,45 @@ func TestWorker_hasOnlyItsNameAndNamespaces(t *testing.T) {
 			t.Errorf("%+v: %v", x.hello, err)
 		}
 	}
+}
 
-	for namespace, allowed := range map[string]bool{"sales": true, "payroll": false} {
+func TestHostCalls_areOnlyForTheAssignedWorker(t *testing.T) {
+	r := newRogue(t)
+	refusals := func(id queue.ID) (n int) {
+		task, _ := r.node.Server().Machine().Task(id)
+		for _, more := range []map[string]any{{"Op": abi.OpKept}, {"Op": abi.OpSecret}, {"Op": worker.OpRecordKey}, {"Op": abi.OpConnect, "grant": struct{}{}}} {
+			more["ID"], more["Fence"] = id, task.Fence
+			call, _ := json.Marshal(more)
+			raw, err := r.net.Call(t.Context(), r.addr, "node.host_call", call)
+			var reply capability.Reply
+			if err != nil || json.Unmarshal(raw, &reply) != nil {
+				t.Fatal(err)
+			}
+			if strings.Contains(string(reply.Data), "no longer has the task") {
+				n++
+			}
+		}
+		return n
+	}
+	for _, namespace := range []string{"sales", "payroll"} {
 		id := r.submit(namespace, 1, queue.Payload{})
 		assignment := r.node.Assign(t, id)
-		task, _ := r.node.Server().Machine().Task(id)
-		call, _ := json.Marshal(&worker.HostCall{ID: id, Fence: task.Fence, Op: abi.OpKept})
-		_, err := r.net.Call(t.Context(), r.addr, "node.question", call)
-		if e, refused := errors.AsType[*peer.Error](err); allowed && err != nil || !allowed && (!refused || e.Code != peer.CodeForbidden) {
-			t.Errorf("a host call for a task of %s: %v", namespace, err)
+		if n := refusals(id); n != 4 {
+			t.Errorf("%d of 4 calls for another worker's task in %s are refused", n, namespace)
 		}
 		assignment.Complete(queue.Outcome{OK: true})
+	}
+
+	conn := r.connect()
+	if _, err := conn.Report(t.Context(), &workerproto.Report{Limit: &workerproto.Limit{Seq: 1, Running: 1}}); err != nil {
+		t.Fatal(err)
+	}
+	id := r.submit("sales", 2, queue.Payload{})
+	if _, err := conn.Recv(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if n := refusals(id); n != 0 {
+		t.Errorf("%d calls for its own task are refused", n)
 	}
 }
 

@@ -21,6 +21,7 @@ x-options: &options
   WINDROW_JOIN: n1:8090,n2:8090,n3:8090
   WINDROW_TLS_CA: /etc/windrow/ca.pem
   WINDROW_SERVER: https://localhost:8080 # for `docker compose exec n1 windrow`
+  WINDROW_EGRESS_ALLOW: ${WINDROW_EGRESS_ALLOW:-none} # private addresses that tasks and webhooks may reach, from any of the nodes
   WINDROW_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-} # a collector for traces; empty for none
 
 services:

@@ -47,9 +47,21 @@ var Read = sync.OnceValue(func() *Manifest {
 	return &m
 })
 
+// ConnectionTest is the task that tests the connection which its input names. It has no code: a worker runs it without a sandbox.
+const ConnectionTest = "test_connection"
+
+// IsConnectionTest reports whether a task is a ConnectionTest.
+func IsConnectionTest(s *queue.Spec) bool {
+	return s.Module == queue.Builtin && s.Task == ConnectionTest
+}
+
+var allTasks = sync.OnceValue(func() []wire.ModuleTask {
+	return append(slices.Clone(Read().Tasks), wire.ModuleTask{Name: ConnectionTest, Description: "Tests a connection for windrow connection test."})
+})
+
 // Has reports whether the module has a task.
 func Has(task string) bool {
-	return slices.ContainsFunc(Read().Tasks, func(t wire.ModuleTask) bool { return t.Name == task })
+	return slices.ContainsFunc(allTasks(), func(t wire.ModuleTask) bool { return t.Name == task })
 }
 
 // entry is the Python module that contains the tasks.
@@ -91,7 +103,7 @@ var Driver = sync.OnceValues(func() (path string, revision uint32) {
 func Document(archive []byte) wire.Module {
 	sum := sha256.Sum256(archive)
 	return wire.Module{Name: queue.Builtin, Kind: "script", Language: "python", Digest: "sha256:" + hex.EncodeToString(sum[:]),
-		Size: int64(len(archive)), Tasks: Read().Tasks, Workflows: []wire.ModuleWorkflow{}}
+		Size: int64(len(archive)), Tasks: allTasks(), Workflows: []wire.ModuleWorkflow{}}
 }
 
 // Sources returns the digest of the module's files.

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 
+	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/connect"
@@ -23,7 +23,7 @@ var ErrUnavailable = errors.New("the cluster is not reachable at the moment")
 // Cluster does what host calls need of the cluster. The guest sees the errors. The
 // methods refuse an attempt that no longer has the task.
 type Cluster interface {
-	// SaveCheckpoint stores a task's checkpoint durably. Saving it twice does no harm.
+	// SaveCheckpoint stores a task's checkpoint durably.
 	SaveCheckpoint(ctx context.Context, task queue.ID, fence queue.Fence, value []byte) error
 	// Checkpoint returns the task's checkpoint, nil if there is none.
 	Checkpoint(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
@@ -42,8 +42,6 @@ type Cluster interface {
 	StartRun(ctx context.Context, task queue.ID, fence queue.Fence, id queue.ID, canvas []byte) error
 	// AssetEvents returns the newest events of an asset as JSON, oldest first.
 	AssetEvents(ctx context.Context, task queue.ID, fence queue.Fence, name string) ([]byte, error)
-	// Connection returns a connection that the task may use.
-	Connection(ctx context.Context, task queue.ID, fence queue.Fence, name string) (*connect.Target, error)
 }
 
 // Settings reads the settings of a task's namespace, with the rules of Cluster.
@@ -56,12 +54,8 @@ type Settings interface {
 	SetVariable(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) error
 	// Environment returns a worker.Environment for the task's module as JSON.
 	Environment(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
-	// CheckPublic returns an error unless the task may reach a host of the public internet.
-	CheckPublic(ctx context.Context, task queue.ID, fence queue.Fence, host string) (namespace string, err error)
 	// CheckLookup decides whether the task's node may answer abi.OpResolve, and returns the decision for that node.
 	CheckLookup(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
-	// Presign answers abi.OpPresign.
-	Presign(ctx context.Context, task queue.ID, fence queue.Fence, request []byte) ([]byte, error)
 }
 
 // API answers abi.OpAPI, with the rules of Cluster.
@@ -80,7 +74,7 @@ type Workflows interface {
 
 // Records answers worker.OpRecordKey and worker.OpSaveRecord, with the rules of Cluster.
 type Records interface {
-	Key(ctx context.Context, task queue.ID, fence queue.Fence, forwarded bool) ([]byte, error)
+	Key(ctx context.Context, task queue.ID, fence queue.Fence) ([]byte, error)
 	Save(ctx context.Context, task queue.ID, fence queue.Fence, record []byte) (series []byte, err error)
 }
 
@@ -88,6 +82,8 @@ type Records interface {
 type Reply struct {
 	Code int64  `json:"code"` // an error of the guest ABI, 0 for success
 	Data []byte `json:"data"` // the answer, or an error message
+	// LacksKey reports that the server could not decrypt something. Another one may have the key.
+	LacksKey bool `json:"lacks_key,omitempty"`
 }
 
 // Refused returns the reply to a call that the cluster refuses.
@@ -100,8 +96,6 @@ type Server struct {
 	Workflows Workflows
 	API       API
 	Records   Records
-	HTTP      *HTTP
-	Log       *slog.Logger
 }
 
 // Handle performs a host call. If retry is set, the same call may succeed later or on
@@ -130,12 +124,6 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		err = s.Cluster.SaveCheckpoint(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpKept:
 		data, err = s.Cluster.Checkpoint(ctx, c.ID, c.Fence)
-	case abi.OpHTTP:
-		request, body, rerr := ReadRequest(c.Data)
-		if rerr != nil {
-			return Reply{Code: abi.CodeArgument, Data: []byte(rerr.Error())}, false
-		}
-		data, err = s.request(ctx, c, &request, body)
 	case abi.OpDescribe:
 		data, err = s.Cluster.DescribeConnection(ctx, c.ID, c.Fence, string(c.Data))
 	case abi.OpEmit:
@@ -159,8 +147,6 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	case abi.OpTrigger:
 		id, request, _ := bytes.Cut(c.Data, []byte("\n"))
 		data, err = s.Workflows.Trigger(ctx, c.ID, c.Fence, string(id), request)
-	case abi.OpPresign:
-		data, err = s.Settings.Presign(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpResolve:
 		data, err = s.Settings.CheckLookup(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpAPI:
@@ -168,7 +154,7 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	case abi.OpEnv: // from the worker, before the attempt
 		data, err = s.Settings.Environment(ctx, c.ID, c.Fence)
 	case worker.OpRecordKey:
-		data, err = s.Records.Key(ctx, c.ID, c.Fence, len(c.Data) > 0)
+		data, err = s.Records.Key(ctx, c.ID, c.Fence)
 	case worker.OpSaveRecord:
 		data, err = s.Records.Save(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpGet:
@@ -178,37 +164,24 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	default:
 		return Reply{Code: abi.CodeUnknown, Data: []byte("the cluster does not support this operation")}, false
 	}
-	switch {
-	case errors.Is(err, ErrConflict):
-		return Reply{Code: abi.CodeConflict, Data: []byte(err.Error())}, false
-	case connect.IsKind(err, connect.Missing):
-		return Reply{Code: frame.CodeNoConnection, Data: []byte(err.Error())}, false
-	case err != nil:
-		return Refused(err.Error()), errors.Is(err, ErrUnavailable)
-	}
-	return Reply{Data: data}, false
+	return ReplyOf(data, err), errors.Is(err, ErrUnavailable)
 }
 
-// request makes an HTTP request through a connection.
-func (s *Server) request(ctx context.Context, c *worker.HostCall, r *Request, body []byte) ([]byte, error) {
-	if r.URL != "" && r.Connection == "" {
-		return s.requestPublic(ctx, c, r, body)
-	}
-	conn, err := s.Cluster.Connection(ctx, c.ID, c.Fence, r.Connection)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := s.HTTP.Do(ctx, conn, r, body)
-	if fault, ok := errors.AsType[*UnreachableError](err); ok {
-		s.Log.Warn("the connection's system is unreachable", "task", c.ID, "connection", r.Connection, "err", fault.Cause)
-	}
+// ReplyOf converts the result of an operation.
+func ReplyOf(data []byte, err error) Reply {
 	if err == nil {
-		return answer, nil
+		return Reply{Data: data}
 	}
-	if e := connect.Explain(err); e.IsDenial() {
-		err = conn.Deny(e.Message)
+	reply := Refused(err.Error())
+	switch {
+	case errors.Is(err, ErrConflict):
+		reply.Code = abi.CodeConflict
+	case connect.IsKind(err, connect.Missing):
+		reply.Code = frame.CodeNoConnection
+	case errors.Is(err, keyring.ErrUnknownKey):
+		reply.LacksKey = true
 	}
-	return nil, fmt.Errorf("connection %s: %w", r.Connection, err)
+	return reply
 }
 
 // emitAsset reports a change of an asset. The sandbox puts an id before the argument of the
@@ -285,7 +258,7 @@ func (s *Server) changeState(ctx context.Context, c *worker.HostCall) error {
 var spanNames = map[int32]string{
 	abi.OpKeep: "save checkpoint", abi.OpKept: "read checkpoint", abi.OpDescribe: "describe connection",
 	abi.OpEmit: "emit asset event", abi.OpStart: "start run", abi.OpEvents: "read asset events", abi.OpGet: "read state", abi.OpCommit: "change state",
-	abi.OpSecret: "read secret", abi.OpVariable: "read variable", abi.OpPresign: "presign URL", abi.OpSetVariable: "set variable",
+	abi.OpSecret: "read secret", abi.OpVariable: "read variable", abi.OpSetVariable: "set variable",
 	abi.OpRuns: "read runs", abi.OpSteps: "read steps", abi.OpResult: "read result", abi.OpTrigger: "start workflow", abi.OpAPI: "call API",
 }
 

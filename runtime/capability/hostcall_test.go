@@ -4,12 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"strings"
 	"testing"
 
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -67,10 +65,6 @@ func (c *memoryCluster) DescribeConnection(_ context.Context, _ queue.ID, _ queu
 	return []byte(name), c.fail
 }
 
-func (c *memoryCluster) Connection(context.Context, queue.ID, queue.Fence, string) (*connect.Target, error) {
-	return nil, errors.New("no such connection")
-}
-
 func TestServer_Handle(t *testing.T) {
 	large := `"` + strings.Repeat("x", queue.MaxInline) + `"`
 	for name, x := range map[string]struct {
@@ -88,8 +82,6 @@ func TestServer_Handle(t *testing.T) {
 		"load":               {op: abi.OpKept, want: `"before"`},
 		"without a leader":   {op: abi.OpKept, fail: ErrUnavailable, code: abi.CodeRefused, want: "not reachable", retry: true},
 		"task lost":          {op: abi.OpKeep, data: "1", fail: errors.New("no longer"), code: abi.CodeRefused, want: "no longer"},
-		"request":            {op: abi.OpHTTP, data: `{"connection":"c"}`, code: abi.CodeRefused, want: "no such connection"},
-		"damaged request":    {op: abi.OpHTTP, data: `{"host":"c"}`, code: abi.CodeArgument, want: "connection"},
 		"read state":         {op: abi.OpGet, data: `{"key":"n"}`, want: `{"version":7,"value":5}`},
 		"read no state":      {op: abi.OpGet, data: `{"key":"n","shared":true}`, want: `{}`},
 		"read no key":        {op: abi.OpGet, data: `{}`, code: abi.CodeRefused, want: "must have 1 to 256 bytes"},
@@ -103,7 +95,7 @@ func TestServer_Handle(t *testing.T) {
 		"unknown operation":  {op: 99, code: abi.CodeUnknown, want: "support"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &Server{Cluster: &memoryCluster{value: []byte(`"before"`), fail: x.fail, events: map[string][]string{"sales": {"1"}}}, Log: slog.New(slog.DiscardHandler)}
+			s := &Server{Cluster: &memoryCluster{value: []byte(`"before"`), fail: x.fail, events: map[string][]string{"sales": {"1"}}}}
 			r, retry := s.Handle(t.Context(), &worker.HostCall{Op: x.op, Data: []byte(x.data)})
 			if r.Code != x.code || retry != x.retry || !strings.Contains(string(r.Data), x.want) {
 				t.Errorf("%d %q, retry %v", r.Code, r.Data, retry)

@@ -1,6 +1,6 @@
-// Package capability performs actions for guests that need credentials, which
-// the guests never see. It runs only on servers, because they have the key that
-// decrypts secrets. A worker forwards each request to one of them.
+// Package capability performs the host calls that need the cluster, credentials or the network. Server answers
+// those that need the cluster's state. HTTP sends requests from the node that runs the task, with credentials
+// that the guest never sees.
 package capability
 
 import (
@@ -21,7 +21,6 @@ import (
 	"github.com/windrow-dev/windrow/runtime/connect"
 	"github.com/windrow-dev/windrow/runtime/connect/httpproxy"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
-	"github.com/windrow-dev/windrow/runtime/worker"
 )
 
 // Limits of a request.
@@ -31,7 +30,7 @@ const (
 	MaxBody = 1 << 20
 	// MaxTime is the time limit of a request including its response.
 	MaxTime = time.Minute
-	// maxMemory limits all large response bodies that the server holds.
+	// maxMemory limits all large response bodies that the node holds.
 	maxMemory = 128 << 20
 )
 
@@ -90,7 +89,7 @@ func (h *HTTP) Close() {
 
 // UnreachableError reports that the external system sent no response or only a
 // part of one. Its text is for guests. The cause can contain addresses and
-// belongs into the server's log.
+// belongs into the node's log.
 type UnreachableError struct {
 	Cause error
 	Begun bool // a part of the response has arrived
@@ -240,8 +239,8 @@ func notForGuests(name, value string) string {
 	return ""
 }
 
-// requestPublic makes an HTTP request to the public internet, for guests that have no streams.
-func (s *Server) requestPublic(ctx context.Context, c *worker.HostCall, a *Request, body []byte) ([]byte, error) {
+// DoPublic makes a request to the public internet, for guests that have no streams. check returns an error unless the task may reach a host.
+func (h *HTTP) DoPublic(ctx context.Context, namespace string, a *Request, body []byte, check func(host string) error) ([]byte, error) {
 	u, err := url.Parse(a.URL)
 	if err != nil || egress.CheckURL(u) != nil || a.Path != "" {
 		return nil, errors.New("the URL must start with https:// or http:// and a host, without a password")
@@ -251,15 +250,14 @@ func (s *Server) requestPublic(ctx context.Context, c *worker.HostCall, a *Reque
 		return nil, err
 	}
 	u.Host = strings.TrimSuffix(net.JoinHostPort(host, u.Port()), ":")
-	namespace, err := s.Settings.CheckPublic(ctx, c.ID, c.Fence, u.Hostname())
-	if err != nil {
+	if err := check(u.Hostname()); err != nil {
 		return nil, err
 	}
 	r, err := newRequest(ctx, &connect.Target{}, u, a, body)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.HTTP.send(r, namespace, redact.New(), s.HTTP.public.Do)
+	answer, err := h.send(r, namespace, redact.New(), h.public.Do)
 	if fault, ok := errors.AsType[*UnreachableError](err); ok {
 		return nil, connect.ExplainPublic(u.Hostname(), fault.Cause)
 	}

@@ -1,6 +1,6 @@
 // Package connect connects tasks to external systems. It logs in with the
 // credentials of a connection, which the sandbox never sees, and then carries the
-// bytes of the protocol. It runs only on servers.
+// bytes of the protocol. It runs on the node that runs the task.
 package connect
 
 import (
@@ -30,7 +30,7 @@ type Target struct {
 	Hide []string
 	// Others lists further connections of the task for the same address. See Choose.
 	Others []*Target
-	// NodeIdentity reports that the namespace may use the server's own identity.
+	// NodeIdentity reports that the namespace may use the node's own identity.
 	NodeIdentity bool
 	// HostTLS reports that TLS in the guest has no effect, because its host does TLS. A
 	// protocol can then offer TLS without a handshake.
@@ -67,7 +67,7 @@ type Session interface {
 	// then closes guest, and closes or keeps the connection to the system. It is always
 	// called, also if the attempt has ended in the meantime. ctx ends LingerOf after
 	// the attempt. If Serve returns an error, or calls Reset, the guest sees a lost
-	// connection. The exception is ErrRelayLost, which leaves guest open.
+	// connection.
 	Serve(ctx context.Context, guest net.Conn) error
 }
 

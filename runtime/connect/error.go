@@ -18,12 +18,10 @@ type Kind int
 
 // Kinds of errors.
 const (
-	Unreachable Kind = iota + 1 // the system, or the server that connects to it, is unreachable
+	Unreachable Kind = iota + 1 // the system is unreachable
 	Refused                     // the system refused the connection or the login
 	TimedOut                    // the system did not respond in time
 	Denied                      // the task may not use the connection, or its settings are wrong
-	// Public is not a failure. The task may reach the host without a connection, so its own node connects.
-	Public
 	// Missing means that the task has not been given access to the host. The attempt fails even if its code handles the error.
 	Missing
 )
@@ -37,9 +35,6 @@ type Error struct {
 
 // Error returns the message.
 func (e *Error) Error() string { return e.Message }
-
-// ErrRelayLost reports the loss of the server that carries a session for another node. It says nothing about the external system.
-var ErrRelayLost = errors.New("the server that connects the task was lost")
 
 // IsKind reports whether err wraps an Error of the given kind.
 func IsKind(err error, kind Kind) bool {
@@ -64,7 +59,7 @@ func IsClosed(err error) bool {
 const DownWithin = time.Second
 
 // unexplained is the message for errors that Explain does not know.
-const unexplained = "the system is unreachable: see the log of the servers"
+const unexplained = "the system is unreachable: see the log of the worker"
 
 // Explain returns an error for the guest. If err already has one, it returns that. For
 // other errors, the message contains no text that could be secret.
@@ -85,7 +80,7 @@ func Explain(err error) *Error {
 	case errors.Is(err, egress.ErrRefused):
 		return &Error{Missing, "the address of the system is not allowed: windrow connection test shows why, and whether --egress-allow helps"}
 	case errors.Is(err, egress.ErrProxy):
-		return &Error{Unreachable, "the servers do not reach the system through their proxy: windrow connection test shows why"}
+		return &Error{Unreachable, "the worker does not reach the system through its proxy: windrow connection test shows why"}
 	case errors.As(err, &header):
 		return &Error{Denied, "the system does not use TLS on this port: set tls to off in the extra settings of the connection"}
 	case errors.Is(err, syscall.ECONNREFUSED):

@@ -83,8 +83,8 @@ func Reset(guest net.Conn) {
 
 // Pool describes the pool from which a session takes its connection. It is zero if sessions never wait for each other.
 type Pool struct {
-	Name string `json:"name"` // of the connection
-	Size int    `json:"size"`
+	Name string // of the connection
+	Size int
 }
 
 // WithPool returns a session for which PoolOf returns p.

@@ -30,7 +30,7 @@ func (to *Target) attrs() []tracing.Attr {
 }
 
 // tracedSession is a session of an attempt that belongs to a trace. The context of Serve does not
-// carry the trace if another node runs the attempt.
+// carry the trace, because it outlives the attempt.
 type tracedSession struct {
 	Session
 	trace func(context.Context) context.Context

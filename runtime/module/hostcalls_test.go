@@ -21,7 +21,7 @@ func TestHostCalls_areHandledEverywhere(t *testing.T) {
 		t.Fatal("reactor.go forwards no operation to the cluster")
 	}
 	forwarded := before[strings.LastIndex(before, "case "):]
-	cluster := source(t, "../capability/hostcall.go")
+	cluster := source(t, "../capability/hostcall.go") + source(t, "../../node/hostcalls/handler.go")
 	guest := source(t, "../../sdk/guest/host.go")
 	guesttest := source(t, "../../sdk/guest/guesttest/*.go")
 	n := 0

@@ -5,6 +5,7 @@ import (
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
 )
 
@@ -19,6 +20,10 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 		a := &p.Assignments[i]
 		if w.cfg.Tracer != nil {
 			j.trace = w.traceOf(a)
+		}
+		if a.Fault == "" && builtin.IsConnectionTest(a.Spec) {
+			w.slow.Go(func() { w.testConnection(j) })
+			continue
 		}
 		switch made, f, done := w.prepare(w.ctx, j, a, false); {
 		case !done:
@@ -184,8 +189,8 @@ func (w *Worker) kill(t *session, kills []workerproto.Kill) {
 
 // done is called by the host with the result of a job. It does not block.
 func (w *Worker) done(j *job, r *host.Result) {
-	if j.endStreams != nil {
-		j.endStreams()
+	if j.endAttempt != nil {
+		j.endAttempt()
 	}
 	if j.secrets.Load() == nil {
 		w.finish(j, r)

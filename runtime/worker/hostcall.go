@@ -2,8 +2,6 @@ package worker
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
@@ -22,20 +20,14 @@ type HostCall struct {
 	Data  []byte
 	// Namespace is that of the task, for limits of this node. Servers know it themselves.
 	Namespace string `json:"-"`
-	// Trace is the place of the attempt in a trace, as the headers of a task have it. It is set if
-	// another node performs the call; on this node the context carries it.
-	Trace json.RawMessage `json:"trace,omitempty"`
 }
 
 // HostCallHandler performs host calls.
 type HostCallHandler interface {
 	// HandleHostCall returns an error code of the guest ABI, 0 for success, and the
-	// answer or error message.
+	// answer or error message. While the cluster is unavailable, it waits until ctx ends.
 	HandleHostCall(ctx context.Context, q *HostCall) (code int64, data []byte)
 }
-
-// CodeRelayLost is the code of a host call whose server was lost, and that is not safe to repeat. No guest receives it.
-const CodeRelayLost int64 = -2000
 
 // Limits for the host calls of an attempt: a burst, then one per interval. Further calls
 // wait.
@@ -52,10 +44,6 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 	if w.cfg.HostCalls == nil {
 		return
 	}
-	limit := a.Timeout
-	if limit <= 0 {
-		limit = host.DefaultTimeout
-	}
 	rate := &callRate{}
 	w.acceptStreams(j, a, rate)
 	a.OnHostCall = func(op int32, data []byte, reply func(int64, []byte)) {
@@ -67,36 +55,27 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 		if op == abi.OpStart || op == abi.OpAPI || op == abi.OpResolve {
 			every = startEvery
 		}
-		wait := rate.next(time.Now(), every)
+		ctx, wait := w.attemptContext(j), rate.next(time.Now(), every)
 		w.slow.Go(func() {
-			ctx, cancel := context.WithTimeout(j.trace.in(w.ctx), limit)
-			defer cancel()
 			pause(ctx, wait)
 			switch op {
-			case OpRecordKey, OpSaveRecord:
+			case OpRecordKey, OpSaveRecord, OpTestConnection:
 				reply(abi.CodeUnknown, nil)
 			case frame.OpExtendRecord:
 				reply(w.records.extend(ctx, j, a.Record, frame.DecodeRecordExtension(data)))
 			default:
-				code, answer := w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace})
-				if code == CodeRelayLost {
-					w.abandon(j)
-					return
-				}
-				reply(code, answer)
+				reply(w.performHostCall(ctx, j, &HostCall{ID: j.id, Fence: j.fence, Op: op, Data: data, Namespace: a.Module.Namespace}))
 			}
 		})
 	}
 }
 
-// abandon kills an attempt after the loss of a server that relayed one of its requests or streams. That failure is not
-// the task's, so its error handlers must not run. The cluster delivers the task again.
-func (w *Worker) abandon(j *job) {
-	w.mu.Lock()
-	defer w.mu.Unlock() // while the lock is held, no later attempt of the task can reach the host
-	if j.phase == handed {
-		w.cfg.Host.Kill(j.id, queue.ErrWorkerLost)
+// attemptContext returns a context that ends with a job's attempt. Only the host's goroutine may call it.
+func (w *Worker) attemptContext(j *job) context.Context {
+	if j.attempt == nil {
+		j.attempt, j.endAttempt = context.WithCancel(j.trace.in(w.ctx))
 	}
+	return j.attempt
 }
 
 // callRate limits the rate of an attempt's host calls.
@@ -143,10 +122,7 @@ func (w *Worker) acceptStreams(j *job, a *host.Attempt, rate *callRate) {
 		return
 	}
 	a.OnStream = func(r host.StreamRequest) {
-		if j.streams == nil {
-			j.streams, j.endStreams = context.WithCancel(j.trace.in(w.ctx))
-		}
-		attempt, wait := j.streams, rate.next(time.Now(), questionEvery)
+		attempt, wait := w.attemptContext(j), rate.next(time.Now(), questionEvery)
 		w.slow.Go(func() {
 			pause(attempt, wait)
 			w.stream(attempt, j, r, &HostCall{ID: j.id, Fence: j.fence, Op: abi.OpConnect, Data: r.Data(), Namespace: a.Module.Namespace})
@@ -179,11 +155,7 @@ func (w *Worker) stream(attempt context.Context, j *job, r host.StreamRequest, q
 		cancel()
 	})
 	defer stop()
-	err = session.Serve(ctx, guest)
-	if errors.Is(err, connect.ErrRelayLost) {
-		w.abandon(j)
-		<-attempt.Done() // the guest must not see the end of the stream
-	} else if err != nil && attempt.Err() == nil {
+	if err := session.Serve(ctx, guest); err != nil && attempt.Err() == nil {
 		w.log.Debug("a task's stream ended with an error", "task", q.ID, "err", err)
 	}
 }

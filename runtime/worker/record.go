@@ -18,8 +18,9 @@ import (
 
 // Host calls of the worker itself. No sandbox can make them.
 const (
-	OpRecordKey  int32 = 2000 + iota // returns the recordkey.Ring of the task's namespace
-	OpSaveRecord                     // an encoded queue.OpaqueRecord: replaces that of the task, and returns the reply to frame.OpExtendRecord
+	OpRecordKey      int32 = 2000 + iota // returns the recordkey.Ring of the task's namespace
+	OpSaveRecord                         // an encoded queue.OpaqueRecord: replaces that of the task, and returns the reply to frame.OpExtendRecord
+	OpTestConnection                     // runs a builtin.ConnectionTest, and returns its result
 )
 
 const (

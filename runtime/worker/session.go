@@ -70,10 +70,9 @@ type job struct {
 	rest       time.Duration       // pause before the last repeated report
 	release    func()              // releases the host's memory for the result
 	number     uint32              // number of the attempt
-	// streams ends with the attempt. It is nil until the attempt opens a stream. Only the
-	// host's goroutine uses both.
-	streams    context.Context
-	endStreams context.CancelFunc
+	// attempt ends with the attempt. It is nil until the first call of attemptContext.
+	attempt    context.Context
+	endAttempt context.CancelFunc
 	log        []byte // its log; only the host's goroutine writes it until done
 	logSent    int    // bytes of log that followers have received
 	trace      *trace // nil if the attempt belongs to no recorded trace

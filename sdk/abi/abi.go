@@ -106,7 +106,7 @@ const (
 	CodeMoment            = -6  // not allowed now: after DEFER and REPLACE, only LOG, PROGRESS, REMAINING and FAIL are
 	CodeRefused           = -7  // the cluster refused the operation; the message has the reason
 	CodeAgain             = -8  // no bytes have arrived in the given time
-	CodeUnreachable       = -9  // the external system, or the server that connects to it, is unreachable
+	CodeUnreachable       = -9  // the external system is unreachable
 	CodeConnectionRefused = -10 // the external system refused the connection or the login
 	CodeTimedOut          = -11 // the external system did not respond in time
 	CodeConflict          = -12 // another task has changed a state key that this attempt has read

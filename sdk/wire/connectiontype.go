@@ -70,7 +70,7 @@ var connectionTypes = []ConnectionType{
 		DriverLogsIn: true, VerifiesTLS: true,
 	},
 	{
-		Name: ConnectionTCP, Title: "TCP", Description: "any other system: the server opens the connection, and your task logs in itself",
+		Name: ConnectionTCP, Title: "TCP", Description: "any other system: the worker opens the connection, and your task logs in itself",
 	},
 }
 

@@ -11,7 +11,7 @@ type Namespace struct {
 	Quotas map[string]Quota `json:"quotas"`
 	// Network lists the public hosts that its tasks can ask for.
 	Network []string `json:"network,omitempty"`
-	// NodeIdentity reports whether its connections to AWS can use the identity of the servers.
+	// NodeIdentity reports whether its connections to AWS can use the identity of the workers.
 	NodeIdentity bool `json:"node_identity,omitempty"`
 	// More reports that a stop with revoke left unfinished work. Repeat the
 	// request.
@@ -36,7 +36,7 @@ type NamespaceSettings struct {
 	// for all, names, and patterns such as *.example.com. [] allows none, which is
 	// the default.
 	Network []string `json:"network,omitzero"`
-	// NodeIdentity lets connections to AWS use the identity of the servers, such as
+	// NodeIdentity lets connections to AWS use the identity of the workers, such as
 	// the role of their instance.
 	NodeIdentity *bool `json:"node_identity,omitempty"`
 }

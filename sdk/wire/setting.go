@@ -103,6 +103,8 @@ type ConnectionTest struct {
 	OK     bool    `json:"ok"`
 	Error  string  `json:"error,omitempty"` // why the test failed, and what to do
 	TookMS float64 `json:"took_ms"`
+	// Worker is the node that has run the test. It is empty if none has.
+	Worker string `json:"worker,omitempty"`
 	// ServerVersion is the version that the external system reports, if it does.
 	ServerVersion string `json:"server_version,omitempty"`
 	TLS           bool   `json:"tls"` // whether the connection was encrypted

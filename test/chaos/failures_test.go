@@ -28,8 +28,8 @@ type failureRig struct {
 func TestDurableFunctions_behaveAsOrdinaryCode(t *testing.T) {
 	checkout.OnlyFull(t) // it installs a driver
 	db := testservice.Postgres(t)
-	cluster := testnode.NewCluster(t, 1, "--role", "server", "--egress-allow", "127.0.0.1", "--secrets-key-file", secretsKey(t))
-	r := &failureRig{server: cluster.Nodes[0], worker: cluster.AddWorker(), c: cluster.Client(), db: db}
+	cluster := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", secretsKey(t))
+	r := &failureRig{server: cluster.Nodes[0], worker: cluster.AddWorker("--egress-allow", "127.0.0.1"), c: cluster.Client(), db: db}
 	connectExactlyOnce(t, r.c, db)
 	if _, err := r.c.Connections.Put(t.Context(), "plain", wire.ConnectionSettings{URI: databaseURL(db)}); err != nil {
 		t.Fatal(err)
@@ -109,7 +109,7 @@ func (r *failureRig) checkLosses(t *testing.T) {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 	})
-	during("relay", "plain", func() {
+	during("server", "plain", func() {
 		r.server.Kill()
 		r.server.Start()
 	})

@@ -175,8 +175,8 @@ func TestFunctions_transferExactlyOnce(t *testing.T) {
 	const tasks = 5
 	db, transfers, kills := testservice.Postgres(t), sizeOf("TRANSFERS", 1000), sizeOf("KILLS", 4)
 	each := transfers / (kills * tasks)
-	c := testnode.NewCluster(t, 1, "--role", "server", "--egress-allow", "127.0.0.1", "--secrets-key-file", secretsKey(t))
-	cl, first, second := c.Client(), c.AddWorker(), c.AddWorker()
+	c := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", secretsKey(t))
+	cl, first, second := c.Client(), c.AddWorker("--egress-allow", "127.0.0.1"), c.AddWorker("--egress-allow", "127.0.0.1")
 	connectExactlyOnce(t, cl, db)
 	pushFile(t, cl, "bank")
 	if _, err := windrow.Run[any](t.Context(), cl, wire.Call{Task: "bank.create"}); err != nil {

@@ -52,8 +52,8 @@ func TestConnections(t *testing.T) {
 		fmt.Fprintf(w, "%s %s %s %s", r.Method, r.URL, r.Header.Get("Authorization"), body)
 	}))
 	defer s.Close()
-	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
-	worker := cluster.AddWorker()
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t))
+	worker := cluster.AddWorker("--egress-allow", "127.0.0.1")
 	c, ctx := cluster.Client(), t.Context()
 	if _, err := c.Secrets.Put(ctx, "token", wire.SecretSettings{Value: token}); err != nil {
 		t.Fatal(err)
@@ -106,35 +106,4 @@ func TestConnections(t *testing.T) {
 	if n := asked.Load(); n != 2 {
 		t.Errorf("the other system was asked %d times", n)
 	}
-}
-
-// Until it notices its removal and ends, a removed server answers workers, but never learns of their new tasks.
-func TestConnections_avoidAServerThatLagsBehind(t *testing.T) {
-	t.Parallel()
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "ok") }))
-	defer s.Close()
-	cluster := inprocess.NewCluster(t, 3, "--role", "server", "--egress-allow", "127.0.0.1")
-	cluster.AddWorker()
-	c, ctx := cluster.Leader().Client(), t.Context()
-	if _, err := c.Connections.Put(ctx, "api", wire.ConnectionSettings{BaseURL: s.URL}); err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := c.Modules.PushFile(ctx, "caller", sharedGuest(t)); err != nil {
-		t.Fatal(err)
-	}
-	post := func() {
-		got, err := c.Tasks.SubmitWait(ctx, wire.Call{Task: "caller.post", Input: []byte(`{"Connection": "api", "Path": "/"}`)})
-		if err != nil || string(got.Result) != `"ok"` {
-			t.Fatalf("%+v, %v", got, err)
-		}
-	}
-	post() // the worker compiles the module
-	removed := cluster.Follower()
-	if err := c.Cluster.RemoveNode(ctx, cluster.ID(removed)); err != nil {
-		t.Fatal(err)
-	}
-	for range 12 { // a third try the removed server first
-		post()
-	}
-	removed.WaitFailure("was removed from the cluster")
 }

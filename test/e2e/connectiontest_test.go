@@ -15,7 +15,8 @@ import (
 // TestConnectionTests verifies that the test of a connection says what to change.
 func TestConnectionTests(t *testing.T) {
 	t.Parallel()
-	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t))
+	cluster.AddWorker("--egress-allow", "127.0.0.1")
 	c, ctx := cluster.Client(), t.Context()
 	test := func(t *testing.T, set wire.ConnectionSettings) *wire.ConnectionTest {
 		t.Helper()
@@ -23,7 +24,7 @@ func TestConnectionTests(t *testing.T) {
 		if _, err := c.Connections.Put(ctx, name, set); err != nil {
 			t.Fatal(err)
 		}
-		result, err := c.Connections.Test(ctx, name)
+		result, err := c.Connections.Test(ctx, name, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +58,7 @@ func TestConnectionTests(t *testing.T) {
 		if r := test(t, set); !r.OK || !r.TLS || !strings.HasPrefix(r.ServerVersion, "PostgreSQL ") || len(r.Warnings) != 2 {
 			t.Errorf("%+v", r)
 		}
-		d, err := c.Cluster.Diagnose(ctx)
+		d, err := c.Cluster.Diagnose(ctx, "")
 		for _, want := range []string{"postgres in namespace default: A task can set a new password", "closed in namespace default: Its test has failed"} {
 			if err != nil || !strings.Contains(fmt.Sprint(d.Findings), want) {
 				t.Errorf("the doctor finds %+v, %v, not %q", d, err, want)

@@ -24,8 +24,8 @@ func TestDrivers(t *testing.T) {
 	}
 	module := filepath.Join(t.TempDir(), "drivers.wasm")
 	goIn(t, "testdata/drivers", []string{"GOOS=wasip1", "GOARCH=wasm"}, "build", "-ldflags=-s -w", "-buildmode=c-shared", "-o", module, ".")
-	cluster := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1", "--module-limits", "10")
-	cluster.AddWorker("--module-limits", "10")
+	cluster := testnode.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--module-limits", "10")
+	cluster.AddWorker("--egress-allow", "127.0.0.1", "--module-limits", "10")
 	c, ctx := cluster.Client(), t.Context()
 	for name, s := range map[string]*testservice.Server{
 		"redis": testservice.Redis(t), "mysql": testservice.MariaDB(t), "postgres": testservice.Postgres(t),

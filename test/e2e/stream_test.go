@@ -63,7 +63,7 @@ func TestStreams(t *testing.T) {
 			role := map[bool]string{true: "server", false: "all"}[onWorker]
 			cluster := testnode.NewCluster(t, 1, "--role", role, "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
 			if onWorker {
-				cluster.AddWorker()
+				cluster.AddWorker("--egress-allow", "127.0.0.1")
 			}
 			c, ctx := cluster.Client(), t.Context()
 			if _, err := c.Connections.Put(ctx, "cache", wire.ConnectionSettings{Type: "tcp", Host: "127.0.0.1", Port: uint32(addr.Port)}); err != nil {
@@ -100,14 +100,12 @@ func TestStreams(t *testing.T) {
 			}
 			cluster.Kill()
 			cluster.Start()
-			testnode.Poll(t, "a second delivery", func() error {
-				select {
-				case <-asked:
-					return nil
-				default:
-					got, err := c.Tasks.Get(ctx, sent.ID)
+			cluster.WaitWorker("w1")
+			testnode.Poll(t, "the first delivery to continue", func() error {
+				if got, err := c.Tasks.Get(ctx, sent.ID); err != nil || got.State != "started" || got.Delivery > 1 || len(asked) > 0 {
 					return fmt.Errorf("%+v: %w", got, err)
 				}
+				return nil
 			})
 			if _, err := c.Tasks.Revoke(ctx, sent.ID, true); err != nil {
 				t.Error(err)

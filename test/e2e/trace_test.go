@@ -59,11 +59,11 @@ func TestTrace_connectsCallerAndTasks(t *testing.T) {
 	bank := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { parents <- r.Header.Get("traceparent") }))
 	defer bank.Close()
 
-	server := testnode.New(t, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
+	server := testnode.New(t, "--role", "server", "--secrets-key-file", hookKey(t))
 	server.Env = env
 	cluster := testnode.Of(t, server)
 	cluster.Found()
-	worker := testnode.New(t)
+	worker := testnode.New(t, "--egress-allow", "127.0.0.1")
 	worker.Env = env
 	cluster.Join(worker)
 

@@ -48,8 +48,8 @@ func TestStreams_addCredentials(t *testing.T) {
 	}))
 	defer site.Close()
 	box, s3 := mailbox.Start(t, mailbox.Options{Password: password}), testservice.S3(t)
-	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t), "--egress-allow", "127.0.0.1")
-	cluster.AddWorker()
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", hookKey(t))
+	cluster.AddWorker("--egress-allow", "127.0.0.1")
 	c, ctx := cluster.Client(), t.Context()
 	if _, _, err := c.Modules.PushFile(ctx, "any", streamGuest); err != nil {
 		t.Fatal(err)

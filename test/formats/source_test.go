@@ -143,13 +143,8 @@ func TestFormats(t *testing.T) {
 	s.addConstants(messages.facts, "cluster/peer", "Code")
 	s.addConstants(messages.facts, "node/hostcalls", "code")
 	s.addConstants(messages.facts, "runtime/frame", "Code")
-	s.addConstants(messages.facts, "runtime/worker", "Code")
 	s.addConstants(messages.facts, "runtime/worker", "Op")
 	compare(t, "json", description{s.version("cluster/peer", "protocol"), messages.facts}, mayGrow)
-
-	relay := facts{}
-	s.addConstants(relay, "runtime/connect/remote", "frame")
-	compare(t, "relay", description{s.version("cluster/peer", "protocol"), relay}, frozen) // an unknown frame ends the session
 
 	abi := facts{}
 	s.addConstants(abi, "sdk/abi", "")

@@ -41,13 +41,13 @@ func (s *suite) connections() {
 		string(c.Extra["sslmode"]) != `"disable"` {
 		t.Errorf("made %+v", c)
 	}
-	if result := must[*wire.ConnectionTest](t)(s.c.Connections.Test(ctx, name)); result.OK || result.Error == "" {
+	if result := must[*wire.ConnectionTest](t)(s.c.Connections.Test(ctx, name, "")); result.OK || result.Error == "" {
 		t.Errorf("the test returned %+v", result)
 	}
 	if err := s.c.Connections.Delete(ctx, name); err != nil {
 		t.Fatal(err)
 	}
-	_, err := s.c.Connections.Test(ctx, name)
+	_, err := s.c.Connections.Test(ctx, name, "")
 	refused(t, err, 404, wire.CodeNotFound)
 	_, err = s.c.Connections.Put(ctx, name, wire.ConnectionSettings{URI: "localhost"})
 	refused(t, err, 400, wire.CodeInvalidField)

@@ -72,7 +72,7 @@ func New() *pflag.FlagSet {
 	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; "+
 		"servers also use the keys in secrets.key in their data directory, which a new single node creates")
 	f.StringSlice("egress-allow", nil,
-		"private addresses and CIDRs that webhooks and connections may reach, or none (default: loopback for a single node that listens only there)")
+		"private addresses and CIDRs that this node's connections and webhooks may reach, or none (default: loopback for a single node that listens only there)")
 	f.Bool("egress-trust-proxy", false,
 		"let the proxy in HTTP_PROXY and HTTPS_PROXY resolve the hosts of webhooks and connections; it must then refuse private addresses itself")
 	f.String("backup-dir", "",

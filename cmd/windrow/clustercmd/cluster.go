@@ -265,7 +265,8 @@ func unready(s *wire.Cluster, index uint64) error {
 }
 
 func (g *Group) doctorCommand() *cobra.Command {
-	return &cobra.Command{
+	var queueName string
+	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what is wrong with the cluster, and what to do",
 		Long: `Check the clocks, disks, limits, certificates, versions, secrets and sandboxes of all nodes,
@@ -274,7 +275,7 @@ are only warnings.`,
 		Example: "  windrow cluster doctor\n  windrow cluster doctor -o json",
 		Args:    cli.ArgCount(0, 0),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, _ []string) error {
-			d, err := c.Cluster.Diagnose(cmd.Context())
+			d, err := c.Cluster.Diagnose(cmd.Context(), queueName)
 			if err != nil {
 				return err
 			}
@@ -295,6 +296,9 @@ are only warnings.`,
 			return nil
 		}),
 	}
+	cmd.Flags().StringVar(&queueName, "queue", "", "test database connections from a worker of this `QUEUE`")
+	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
+	return cmd
 }
 
 func (g *Group) showDiagnosis(d *wire.Diagnosis) {

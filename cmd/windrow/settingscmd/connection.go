@@ -20,7 +20,7 @@ func (g *Group) ConnectionCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "connection",
 		Short:   "Manage connections to external systems",
-		Example: "  windrow connection set warehouse postgresql://etl@db.example.com/shop --ask-password\n  windrow connection test warehouse",
+		Example: "  windrow connection set warehouse postgresql://etl@db.example.com/shop --ask-password\n  windrow connection test warehouse\n  windrow connection test warehouse --queue etl",
 	})
 	k := &settingCommands[wire.Connection]{
 		kind: "connection", example: "github", short: "Show a connection without its secrets",
@@ -71,19 +71,26 @@ func (g *Group) connectionFields(f *terminal.Fields, c *wire.Connection) {
 }
 
 func (g *Group) connectionTest(known cli.Names) *cobra.Command {
-	return &cobra.Command{
+	var queueName string
+	cmd := &cobra.Command{
 		Use:   "test NAME",
 		Short: "Connect to the external system and log in",
-		Long: `Connect from a server to the external system and log in. The command shows the latency, the
+		Long: `Connect from a worker to the external system and log in. The command shows the latency, the
 system's version and whether the connection is encrypted. If the test fails, it shows the
-reason and exits with code 1.`,
-		Example:           "  windrow connection test warehouse",
+reason and exits with code 1.
+
+The test is a task in the default queue, or in another one if no worker serves that.`,
+		Example:           "  windrow connection test warehouse\n  windrow connection test warehouse --queue etl",
 		Args:              cli.ArgCount(1, 1),
 		ValidArgsFunction: g.app.CompleteFirst(known),
 		RunE: cli.Connected(g.app, func(cmd *cobra.Command, c *windrow.Client, args []string) error {
-			result, err := c.Connections.Test(cmd.Context(), args[0])
+			result, err := c.Connections.Test(cmd.Context(), args[0], queueName)
 			if err != nil {
 				return err
+			}
+			from := ""
+			if result.Worker != "" {
+				from = " (from worker " + result.Worker + ")"
 			}
 			if !result.OK {
 				if g.app.JSON() {
@@ -91,17 +98,20 @@ reason and exits with code 1.`,
 						return err
 					}
 				}
-				return cli.FailCheck(fmt.Errorf("connection %s: %s", args[0], result.Error))
+				return cli.FailCheck(fmt.Errorf("connection %s: %s%s", args[0], result.Error, from))
 			}
 			tls := "without TLS"
 			if result.TLS {
 				tls = "with TLS"
 			}
-			err = g.app.Say(result, "connection %s works: %s %s, %.0f ms", args[0], cmp.Or(result.ServerVersion, "connected"), tls, result.TookMS)
+			err = g.app.Say(result, "connection %s works: %s %s, %.0f ms%s", args[0], cmp.Or(result.ServerVersion, "connected"), tls, result.TookMS, from)
 			if !g.app.JSON() {
 				cli.ShowFindings(g.app.Out, result.Warnings)
 			}
 			return err
 		}),
 	}
+	cmd.Flags().StringVar(&queueName, "queue", "", "test from a worker of this `QUEUE`")
+	g.app.CompleteFlag(cmd, "queue", cli.QueueNames)
+	return cmd
 }

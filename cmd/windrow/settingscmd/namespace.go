@@ -136,7 +136,7 @@ func (g *Group) namespaceSet() *cobra.Command {
 	}
 	cmd.Flags().StringArrayVar(&quotas, "quota", nil, "limit `NAME=N`; repeatable")
 	cmd.Flags().StringSliceVar(&network, "network", nil, "`HOSTS` that tasks can ask for: public for the whole internet, names, *.example.com, or '' for none")
-	cmd.Flags().BoolVar(&nodeIdentity, "node-identity", false, "let connections to AWS use the identity of the servers; =false to stop that")
+	cmd.Flags().BoolVar(&nodeIdentity, "node-identity", false, "let connections to AWS use the identity of the workers; =false to stop that")
 	cmd.Flags().StringVar(&about, "description", "", "description `TEXT`")
 	return cmd
 }

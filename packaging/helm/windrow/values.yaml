@@ -17,7 +17,7 @@ servers:
   nodeSelector: {}
   tolerations: []
 
-# Workers run tasks and store nothing.
+# Workers run tasks, open their connections, and store nothing.
 workers:
   replicas: 2
   concurrency: 8 # tasks that one worker runs at the same time
@@ -25,7 +25,7 @@ workers:
   resources:
     requests: {cpu: "1", memory: 1Gi}
     limits: {memory: 2Gi}
-  options: {} # such as queues: mail,reports
+  options: {} # such as queues: mail,reports, or egress_allow: 10.1.0.0/16 for databases with private addresses
   env: []
   nodeSelector: {}
   tolerations: []

@@ -52,12 +52,12 @@ func checkKeys(to *connect.Target) error {
 	case (to.Login == "") != (to.Password == ""):
 		return denied("set the access key as login and the secret key as password")
 	case node && !to.NodeIdentity:
-		return denied("the namespace must not use the identity of the servers: an administrator can allow it with windrow namespace set " +
+		return denied("the namespace must not use the identity of the workers: an administrator can allow it with windrow namespace set " +
 			to.Namespace + " --node-identity")
 	case node && to.Login != "":
 		return denied("use either extra.node_identity or an access key")
 	case node && (endpoint != "" || to.Host != "" || to.Extra["ca"] != nil || !mode.Verifies()):
-		return denied("the identity of the servers is only sent to AWS itself: remove host, extra.endpoint_url and the TLS settings, or use an access key")
+		return denied("the identity of the workers is only sent to AWS itself: remove host, extra.endpoint_url and the TLS settings, or use an access key")
 	case to.Extra["role_arn"] != nil && !node && to.Login == "":
 		return denied("extra.role_arn needs an identity that assumes the role: set an access key, or extra.node_identity")
 	case method != "" && method != "assume_role", to.Extra["assume_role_kwargs"] != nil:
@@ -66,7 +66,7 @@ func checkKeys(to *connect.Target) error {
 	return nil
 }
 
-// nodeIdentity finds the keys of this server as all programs for AWS do: in its environment, in the token
+// nodeIdentity finds the keys of this node as all programs for AWS do: in its environment, in the token
 // of its pod, or in the metadata of its container or instance. No tenant chooses these addresses.
 func nodeIdentity() (aws.CredentialsProvider, error) {
 	c, err := config.LoadDefaultConfig(context.Background(), config.WithDefaultRegion(defaultRegion))
@@ -79,7 +79,7 @@ func newKeys(to *connect.Target, client *http.Client, node func() (aws.Credentia
 	switch {
 	case usesNodeIdentity(to):
 		if k.provider, err = node(); err != nil {
-			return nil, fmt.Errorf("read the server's settings for AWS: %w", err)
+			return nil, fmt.Errorf("read the worker's settings for AWS: %w", err)
 		}
 	case to.Login != "":
 		k.provider = credentials.NewStaticCredentialsProvider(to.Login, to.Password, sessionToken(to))

@@ -51,7 +51,7 @@ type Upstreams[L any] struct {
 
 	mu      sync.Mutex
 	cache   map[[2]string]*cachedUpstream[L] // by namespace and name of the connection
-	cleaned time.Time
+	cleaner *time.Timer                      // calls clean; nil while the cache is empty
 }
 
 type cachedUpstream[L any] struct {
@@ -85,7 +85,6 @@ func (u *Upstreams[L]) loadOrStore(to *connect.Target, fresh *cachedUpstream[L])
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	now := time.Now()
-	u.clean(now)
 	key := [2]string{to.Namespace, to.Name}
 	switch old := u.cache[key]; {
 	case old != nil && old.version == to.Version:
@@ -98,6 +97,9 @@ func (u *Upstreams[L]) loadOrStore(to *connect.Target, fresh *cachedUpstream[L])
 	}
 	fresh.used, u.cache[key] = now, fresh
 	u.limit(to.Namespace)
+	if u.cleaner == nil {
+		u.cleaner = time.AfterFunc(keptFor, u.clean)
+	}
 	return fresh
 }
 
@@ -123,18 +125,20 @@ func (u *Upstreams[L]) ForTest(to *connect.Target) (*Upstream, L, error) {
 // Send sends a request as it is. It does not follow redirects.
 func (u *Upstream) Send(r *http.Request) (*http.Response, error) { return u.transport.RoundTrip(r) }
 
-// clean forgets the systems that were not used for some time. Their network connections
-// are closed by then.
-func (u *Upstreams[L]) clean(now time.Time) {
-	if now.Sub(u.cleaned) < keptFor {
-		return
-	}
-	u.cleaned = now
+// clean forgets the systems that were not used for some time, so that an idle node holds no credentials.
+func (u *Upstreams[L]) clean() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
 	for key, k := range u.cache { // order: each entry is checked alone
-		if now.Sub(k.used) > loginKeptFor {
+		if time.Since(k.used) > loginKeptFor {
 			k.up.transport.CloseIdleConnections()
 			delete(u.cache, key)
 		}
+	}
+	if len(u.cache) == 0 {
+		u.cleaner = nil
+	} else {
+		u.cleaner.Reset(keptFor)
 	}
 }
 
@@ -146,6 +150,10 @@ func (u *Upstreams[L]) Close() {
 		k.up.transport.CloseIdleConnections()
 	}
 	clear(u.cache)
+	if u.cleaner != nil {
+		u.cleaner.Stop()
+		u.cleaner = nil
+	}
 }
 
 func (u *Upstreams[L]) create(to *connect.Target) (up *Upstream, login L, err error) {

@@ -54,7 +54,7 @@ func (p *Protocol) Test(ctx context.Context, to *connect.Target) (connect.Status
 			Text: "A task can set a new password for the login with SET PASSWORD, and its author can then log in from elsewhere. " +
 				"In MariaDB, SHOW GRANTS also shows the hash of the password.",
 			Fix: "Require a client certificate for " + c.identity[2] + " (ALTER USER … REQUIRE X509), " +
-				"or create the user only for the addresses of the servers. Use a long random password.",
+				"or create the user only for the addresses of the workers. Use a long random password.",
 		}}
 	}
 	return status, nil

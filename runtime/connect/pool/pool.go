@@ -324,7 +324,7 @@ const (
 	maxSize     = 1000
 )
 
-// Size returns the maximum number of connections to a target from this server: the
+// Size returns the maximum number of connections to a target from this node: the
 // setting pool_size of the connection, or 10. With 0, there is no limit, and no connection is kept.
 func Size(to *connect.Target) (int, error) {
 	raw := strings.Trim(string(to.Extra["pool_size"]), `"`) // imported settings are often text

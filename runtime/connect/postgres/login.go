@@ -217,7 +217,7 @@ func (c *conn) warnings(to *connect.Target) (list []connect.Warning) {
 		list = append(list, connect.Warning{
 			Text: "A task can set a new password for the login with ALTER ROLE, and its author can then log in from elsewhere.",
 			Fix: "In pg_hba.conf, require a client certificate for " + role + " (clientcert=verify-full), " +
-				"or accept it only from the addresses of the servers.",
+				"or accept it only from the addresses of the workers.",
 		})
 	}
 	return list

@@ -26,6 +26,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/redis/go-redis/v9"
 
+	"github.com/windrow-dev/windrow/runtime/connect/redis"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -38,7 +39,7 @@ import (
 var (
 	mib    = flag.Int("mib", 0, "size of a transfer in MiB; without it, nothing is measured")
 	rounds = flag.Int("rounds", 3, "rounds of each measure")
-	worker = flag.Bool("worker", false, "run the tasks on a worker node, so that the bytes also pass between two nodes")
+	worker = flag.Bool("worker", false, "run the tasks on a worker node, which fetches the credentials from a server")
 )
 
 // job is the argument of transfer.py.
@@ -92,7 +93,7 @@ func start(t *testing.T) *windrow.Client {
 	var c *windrow.Client
 	if *worker {
 		cluster := testnode.NewCluster(t, 1, append(flags, "--role", "server")...)
-		cluster.AddWorker("--concurrency", "2")
+		cluster.AddWorker("--egress-allow", "127.0.0.1", "--concurrency", "2")
 		c = cluster.Client()
 	} else {
 		c = testnode.Start(t, append(flags, "--concurrency", "2")...).Client()

@@ -90,12 +90,12 @@ func TestSoak(t *testing.T) {
 
 func startCluster(t *testing.T) *testnode.Cluster {
 	newNode := func() *testnode.Node {
-		n := testnode.New(t)
+		n := testnode.New(t, "--egress-allow", "127.0.0.0/8")
 		n.Program = *binFlag
 		return n
 	}
 	c := testnode.Of(t, newNode(), newNode(), newNode())
-	c.Found("--role", "server", "--egress-allow", "127.0.0.0/8", "--secrets-key-file", testnode.SecretsKey(t))
+	c.Found("--role", "server", "--secrets-key-file", testnode.SecretsKey(t))
 	c.Join(newNode())
 	c.Join(newNode())
 	return c

@@ -39,8 +39,8 @@ func TestConnections_refusalsCannotBeCaught(t *testing.T) {
 	api, untrusted := httptest.NewServer(http.NotFoundHandler()), httptest.NewTLSServer(http.NotFoundHandler())
 	defer api.Close()
 	defer untrusted.Close()
-	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--egress-allow", "127.0.0.0/8", "--secrets-key-file", testnode.SecretsKey(t))
-	cluster.AddWorker()
+	cluster := inprocess.NewCluster(t, 1, "--role", "server", "--secrets-key-file", testnode.SecretsKey(t))
+	cluster.AddWorker("--egress-allow", "127.0.0.0/8")
 	c := cluster.Client()
 
 	const settings = `{"type": %q, "host": %q, "port": %d, "login": %q, "password": %q, "schema": %q}`

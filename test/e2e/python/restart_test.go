@@ -50,11 +50,11 @@ func TestRollingRestart_disturbsNoConnection(t *testing.T) {
 	db, cache := testservice.Postgres(t), testservice.Redis(t)
 	slow := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-time.After(time.Second) }))
 	defer slow.Close()
-	c := testnode.NewCluster(t, 3, "--role", "server", "--egress-allow", "127.0.0.0/8", "--secrets-key-file", testnode.SecretsKey(t))
+	c := testnode.NewCluster(t, 3, "--role", "server", "--secrets-key-file", testnode.SecretsKey(t))
 	restarts := slices.Clone(c.Nodes)
-	worker := c.AddWorker()
+	worker := c.AddWorker("--egress-allow", "127.0.0.0/8")
 	if os.Getenv("WINDROW_LONG") != "" {
-		restarts = slices.Repeat(append(restarts, worker, c.AddWorker()), 3)
+		restarts = slices.Repeat(append(restarts, worker, c.AddWorker("--egress-allow", "127.0.0.0/8")), 3)
 	}
 	for name, connection := range map[string]map[string]any{
 		"db":    {"type": "postgres", "host": db.Host, "port": db.Port, "login": db.Login, "password": db.Password, "schema": db.Database},

@@ -89,7 +89,7 @@ const SPECIAL_FORMS = {
       'extra.external_id': text('External ID', { description: 'Only if the role requires one' }),
       'extra.node_identity': {
         enum: [true, false],
-        title: "Use the servers' identity",
+        title: "Use the workers' identity",
         description: 'Replaces the access key. An administrator must allow this for the namespace.',
       },
     },

@@ -1006,7 +1006,7 @@ export interface Namespace {
   quotas: Record<string, Quota>;
   /** `network` lists the public hosts that its tasks can ask for. */
   network?: string[];
-  /** `node_identity` reports whether its connections to AWS can use the identity of the servers. */
+  /** `node_identity` reports whether its connections to AWS can use the identity of the workers. */
   node_identity?: boolean;
   /** `more` reports that a stop with revoke left unfinished work. Repeat the request. */
   more?: boolean;
@@ -1024,7 +1024,7 @@ export interface NamespaceSettings {
   quotas?: Record<string, number | null>;
   /** `network` sets the hosts of the public internet that tasks can ask for: "public" for all, names, and patterns such as *.example.com. [] allows none, which is the default. */
   network?: string[];
-  /** `node_identity` lets connections to AWS use the identity of the servers, such as the role of their instance. */
+  /** `node_identity` lets connections to AWS use the identity of the workers, such as the role of their instance. */
   node_identity?: boolean;
 }
 
