@@ -115,7 +115,7 @@ func (n *Node) Backends() api.Backends {
 		Modules: uploads{s, &upload.Receiver{Blobs: n.blobs, Host: router, Limits: n.cfg.moduleLimits(),
 			Environment: n.calls.UploadEnvironment, Settings: n.calls.UploadSettings}},
 		Namespaces: s,
-		Overview:   overview.Backend{TaskReader: s, StateReader: s},
+		Overview:   overview.Backend{TaskReader: s, StateReader: s, HealthReader: n.doctor},
 		Queues:     s,
 		Records:    inspect.New(s, n.calls, router),
 		Runs:       runs.Backend{RunReader: s, GraphReader: s, TaskReader: tasks},

@@ -63,8 +63,15 @@ func (s metricSource) Figures() metrics.Figures {
 	f := metrics.Figures{Leader: l.Self, Term: st.Term, Committed: st.Committed, Applied: st.Applied, Durable: st.Durable, ProposalsQueued: st.Queued}
 	f.Differences = s.n.cluster.Differences()
 	f.Isolated = len(s.n.replica.Machine().Isolated())
-	f.MissingLayers = len(s.n.missing)
-	space := s.n.disk.Space()
-	f.FreeBytes, f.NeededBytes = uint64(space.Free), uint64(space.Limit)
+	heap := s.n.server.Memory.Heap()
+	f.HeapBytes, f.HeapLimit = heap.Live, heap.Limit
+	f.MissingKeys = s.n.keys.MissingKeys()
+	f.BackupsFail = s.n.backups.Failing()
 	return f
+}
+
+// figures returns the metrics that servers and worker nodes have in common.
+func (n *Node) figures() metrics.NodeFigures {
+	space := n.disk.Space()
+	return metrics.NodeFigures{FreeBytes: space.Free, NeededBytes: space.Limit, MissingLayers: len(n.missing), CertificateExpiry: n.net.CertificateExpiry()}
 }

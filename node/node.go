@@ -154,7 +154,11 @@ func newNode(cfg Config, parts Parts, log *slog.Logger) *Node {
 		parts.FreeSpace = disk.FreeSpace
 	}
 	n := &Node{cfg: cfg, parts: parts, log: log, broken: make(chan error, 8), live: tasklog.NewLive()}
-	n.metrics = metrics.New(metricSource{n})
+	var state metrics.Source
+	if cfg.Role != RoleWorker {
+		state = metricSource{n}
+	}
+	n.metrics = metrics.New(n.figures, state)
 	return n
 }
 
@@ -349,7 +353,7 @@ func (n *Node) openBlobs(context.Context) error {
 	n.blobs = blobs.New(local, &transfer.Peers{Net: n.net, Votes: n.votes, Addrs: n.otherServers, Namespace: uploader}, n.cfg.maxBlob(), n.log)
 	n.modules = blobs.NewModules(n.blobs, n.cfg.moduleLimits())
 	n.net.Handle(tasklog.Kind, n.live.Serve)
-	n.net.ServedByWorkers(tasklog.Kind, doctor.CallExamine)
+	n.net.ServedByWorkers(tasklog.Kind, doctor.CallExamine, doctor.CallHealth)
 	n.onClose("blobs", func() error { n.blobs.Close(); return nil })
 	return nil
 }
@@ -408,7 +412,8 @@ func (n *Node) openDoctor(context.Context) error {
 		MissingLayers: n.missing, Net: n.net, Disk: n.disk, Server: n.server,
 	}
 	if n.server != nil {
-		n.doctor.Parts = []func(*doctor.Report){n.keys.Examine, n.backups.Examine}
+		n.doctor.Checks = []func(*doctor.Report){n.keys.Examine, n.backups.Check}
+		n.doctor.Parts = []func(*doctor.Report){n.backups.Examine}
 		n.doctor.Connections = n.tester.ExamineConnections
 	}
 	n.doctor.Serve()

@@ -16,7 +16,7 @@ import (
 )
 
 // A node with the role worker has no state. It runs attempts for the servers, and
-// forwards all HTTP requests to them.
+// forwards API requests to them.
 
 // openServers finds the servers of the cluster.
 func (n *Node) openServers(ctx context.Context) error {
@@ -28,7 +28,7 @@ func (n *Node) openServers(ctx context.Context) error {
 	return nil
 }
 
-// openProxy serves HTTP by forwarding all requests to a server.
+// openProxy serves HTTP by forwarding API requests to a server.
 func (n *Node) openProxy(context.Context) error {
 	tlsConfig, err := n.serverTLS()
 	if err != nil {
@@ -47,7 +47,8 @@ func (n *Node) openProxy(context.Context) error {
 	if tlsConfig != nil {
 		ln = tls.NewListener(ln, tlsConfig)
 	}
-	proxy := &workernode.Proxy{Servers: n.servers, Log: n.log, Scheme: n.cfg.scheme(), Local: loopback(n.cfg.HTTPAddr), Insecure: n.cfg.Insecure}
+	proxy := &workernode.Proxy{Servers: n.servers, Log: n.log, Scheme: n.cfg.scheme(), Local: loopback(n.cfg.HTTPAddr), Insecure: n.cfg.Insecure,
+		WriteMetrics: n.metrics.Write}
 	srv := workernode.NewHTTPServer(proxy.Forward(transport), connlimit.Share(connlimit.OpenFiles())/2) // each needs a second one to a server
 	n.run(func() {
 		if err := srv.Serve(ln); err != http.ErrServerClosed {

@@ -17,6 +17,13 @@ import (
 type Backend struct {
 	TaskReader
 	StateReader
+	HealthReader
+}
+
+// HealthReader asks the nodes about themselves.
+type HealthReader interface {
+	// Health returns the problems of all servers and workers that answer quickly. The caller must not change the list.
+	Health(ctx context.Context, status *wire.Cluster) []wire.Finding
 }
 
 // TaskReader reads tasks in summary.

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 
@@ -31,7 +30,7 @@ func (h *Handlers) problems(req *endpoint.Request) []wire.SystemProblem {
 	if h.backend.Paused() {
 		r.add(severe, "node", "", "The cluster is paused after a restore, so nothing runs. Resume it with: windrow cluster resume")
 	}
-	h.checkServers(req.Context, &r)
+	h.checkServers(req, &r)
 	h.checkWorkers(req, &r)
 	for _, w := range h.backend.Waits(namespace) {
 		if w.Reason == queue.WaitsForWorker {
@@ -54,11 +53,11 @@ func (h *Handlers) problems(req *endpoint.Request) []wire.SystemProblem {
 	return r[:min(len(r), maxEntries)]
 }
 
-func (h *Handlers) checkServers(ctx context.Context, r *report) {
+func (h *Handlers) checkServers(req *endpoint.Request, r *report) {
 	if why := h.backend.LowDisk(); why != "" {
 		r.add(severe, "disk", "", "New work is refused: %s.", why)
 	}
-	st, err := h.backend.Status(ctx)
+	st, err := h.backend.Status(req.Context)
 	if err != nil {
 		r.add(severe, "node", "", "The state of the cluster is unknown: %s.", err)
 		return
@@ -74,8 +73,25 @@ func (h *Handlers) checkServers(ctx context.Context, r *report) {
 			r.add(severe, "node", n.ID, "Server %s: %s", n.ID, n.Problem)
 		}
 	}
+	h.checkHealth(req, &st, r)
 	if n := len(st.IsolatedEntries); n > 0 {
 		r.add(warning, "node", "", "%d log entries were skipped in part. Please report them: GET /v1/cluster has the details.", n)
+	}
+}
+
+// checkHealth adds what the servers, and the workers that the client can see, report about themselves.
+func (h *Handlers) checkHealth(req *endpoint.Request, st *wire.Cluster, r *report) {
+	visible := map[string]bool{}
+	for i := range st.Nodes {
+		visible[st.Nodes[i].ID] = true
+	}
+	for _, w := range req.VisibleWorkers(h.backend.Workers()) {
+		visible[w.Worker] = true
+	}
+	for _, f := range h.backend.Health(req.Context, st) {
+		if visible[f.Node] && (f.Severity == severe || f.Severity == warning) {
+			r.add(f.Severity, "node", f.Node, "Node %s: %.300s %.300s", f.Node, f.Text, f.Fix)
+		}
 	}
 }
 

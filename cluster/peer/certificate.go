@@ -42,17 +42,11 @@ func checkFiles(f Files, now time.Time) (*x509.Certificate, error) {
 			fault("--tls-cert %s does not allow %s authentication: issue it with extendedKeyUsage=serverAuth,clientAuth", f.Cert, usage.name)
 		}
 	}
-	between := x509.NewCertPool()
-	for _, der := range cert.Certificate[1:] {
-		if c, err := x509.ParseCertificate(der); err == nil {
-			between.AddCert(c)
-		}
-	}
 	valid := own.NotAfter // the dates were checked above
 	if now.Before(valid) && now.After(own.NotBefore) {
 		valid = now
 	}
-	_, err = own.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, CurrentTime: valid, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err = own.Verify(verifyOptions(cert.Certificate[1:], roots, valid))
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		fault("--tls-cert %s is not signed by --tls-ca %s: use the authority that issued it, on all nodes", f.Cert, f.CA)
 	} else if err != nil {
@@ -108,6 +102,37 @@ func (n *Net) CheckCertificate() (expires time.Time, err error) {
 		wrongName = nil
 	}
 	return cert.NotAfter, errors.Join(err, wrongName)
+}
+
+// CertificateExpiry returns when other nodes will stop accepting this node's certificate, because it or its
+// authority expires. It is zero without TLS.
+func (n *Net) CertificateExpiry() (expires time.Time) {
+	if n.creds == nil {
+		return time.Time{}
+	}
+	cert, roots, _ := n.creds.load() // it fails only the first time
+	// An authority that has expired forms a chain only at an earlier time.
+	for _, at := range [...]time.Time{time.Now(), cert.Leaf.NotBefore} {
+		chains, _ := cert.Leaf.Verify(verifyOptions(cert.Certificate[1:], roots, at))
+		for _, chain := range chains {
+			first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+			if first.NotAfter.After(expires) {
+				expires = first.NotAfter
+			}
+		}
+	}
+	return cmp.Or(expires, cert.Leaf.NotAfter)
+}
+
+// verifyOptions returns the options that verify a certificate at some time. The intermediates are in DER.
+func verifyOptions(intermediates [][]byte, roots *x509.CertPool, at time.Time) x509.VerifyOptions {
+	between := x509.NewCertPool()
+	for _, der := range intermediates {
+		if c, err := x509.ParseCertificate(der); err == nil {
+			between.AddCert(c)
+		}
+	}
+	return x509.VerifyOptions{Roots: roots, Intermediates: between, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
 }
 
 // checkTLS checks this node's certificate files at start.

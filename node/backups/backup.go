@@ -40,8 +40,11 @@ type Service struct {
 	keys   *keys.Manager
 
 	// missing is the number of blobs that the last scheduled backup of this node lacks.
-	missing   atomic.Int64
-	restoring sync.Mutex
+	missing atomic.Int64
+	// failed reports whether its last try has failed. writingSince is the start of the current one, or nil.
+	failed       atomic.Bool
+	writingSince atomic.Pointer[time.Time]
+	restoring    sync.Mutex
 }
 
 // New returns the service of a started server, and restores backups for other servers.

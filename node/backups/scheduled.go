@@ -39,6 +39,11 @@ func (s *Service) RunScheduled(ctx context.Context) {
 	}
 	var b *scheduledBackups // opened by the leader, because a new cluster has no id before
 	write := func() (name string, err error) {
+		s.writingSince.Store(new(time.Now()))
+		defer func() {
+			s.writingSince.Store(nil)
+			s.failed.Store(err != nil)
+		}()
 		if b == nil {
 			if b, err = s.scheduledBackups(); err != nil {
 				return "", err
@@ -135,6 +140,8 @@ func (b *scheduledBackups) writeIfDue(ctx context.Context) (name string, err err
 // examineBackupsWithin limits the time for listing the backups on an S3 server.
 const examineBackupsWithin = 5 * time.Second
 
+const readTheLog = "Read the log of the node: it says why backups fail."
+
 // Examine looks for scheduled backups that are missing. Only the leader writes them.
 func (s *Service) Examine(r *doctor.Report) {
 	if l, _ := s.server.Cluster().Leadership(); s.cfg.Dir == "" || !l.Self {
@@ -147,17 +154,36 @@ func (s *Service) Examine(r *doctor.Report) {
 	if err == nil {
 		last, err = b.newest(ctx)
 	}
-	const fix = "Read the log of the node: it says why backups fail."
 	switch {
 	case err != nil:
-		r.Add(wire.SeverityError, "backup", fix, "The folder for scheduled backups cannot be read: %v", err)
+		r.Add(wire.SeverityError, "backup", readTheLog, "The folder for scheduled backups cannot be read: %v", err)
 	case last.IsZero():
-		r.Add(wire.SeverityWarning, "backup", fix, "There is no scheduled backup in %s yet.", s.cfg.Dir)
+		r.Add(wire.SeverityWarning, "backup", readTheLog, "There is no scheduled backup in %s yet.", s.cfg.Dir)
 	case time.Since(last) > 2*s.cfg.Every:
-		r.Add(wire.SeverityError, "backup", fix, "The last scheduled backup is from %s.", last.Format(time.DateTime))
+		r.Add(wire.SeverityError, "backup", readTheLog, "The last scheduled backup is from %s.", last.Format(time.DateTime))
+	}
+}
+
+// Check reports how the scheduled backups of a leader have gone. Unlike Examine, it does not read their folder.
+func (s *Service) Check(r *doctor.Report) {
+	if l, _ := s.server.Cluster().Leadership(); !l.Self {
+		return
+	}
+	if s.failed.Load() {
+		r.Add(wire.SeverityError, "backup", readTheLog, "The last scheduled backup has failed.")
+	}
+	if since := s.writingSince.Load(); since != nil && time.Since(*since) > max(s.cfg.Every, time.Hour) {
+		r.Add(wire.SeverityError, "backup", "Check the storage of --backup-dir.", "The scheduled backup from %s has not finished.", since.Format(time.DateTime))
 	}
 	if missing := s.missing.Load(); missing > 0 {
 		r.Add(wire.SeverityError, "backup", "Start all servers, then upload missing modules again. Keep the older backups as long as you need these blobs.",
 			"The last scheduled backup lacks %d blobs that no server had. So older backups are no longer deleted.", missing)
 	}
+}
+
+// Failing reports whether Check finds a problem.
+func (s *Service) Failing() bool {
+	var r doctor.Report
+	s.Check(&r)
+	return len(r.Findings) > 0
 }

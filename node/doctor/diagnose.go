@@ -19,6 +19,9 @@ import (
 // diagnoseWithin limits the time for a node to examine itself.
 const diagnoseWithin = 5 * time.Second
 
+// maxFindings limits the report of one node. A tenant can control a worker, which must not speak for others or crowd them out.
+const maxFindings = 20
+
 // examined is a report with what its caller has measured.
 type examined struct {
 	*Report
@@ -39,7 +42,7 @@ func (d *Doctor) Diagnose(ctx context.Context, queue string) wire.Diagnosis {
 	if status.Leader != "" { // the tests are tasks
 		tests.Go(func() { connections = d.Connections(ctx, queue) })
 	}
-	nodes := d.examineAll(ctx, &status)
+	nodes := d.examineAll(ctx, &status, CallExamine, d.examine())
 	out := wire.Diagnosis{Findings: append([]wire.Finding{}, diagnoseCluster(&status, len(d.Server.Workers()))...)} // never null
 	versions := map[string][]string{}
 	for _, e := range nodes {
@@ -56,7 +59,7 @@ func (d *Doctor) Diagnose(ctx context.Context, queue string) wire.Diagnosis {
 
 // examineAll asks all other nodes to examine themselves at the same time. Nodes that do
 // not answer are missing in the result.
-func (d *Doctor) examineAll(ctx context.Context, status *wire.Cluster) []examined {
+func (d *Doctor) examineAll(ctx context.Context, status *wire.Cluster, call string, own *Report) []examined {
 	addrs := map[string]string{}
 	for _, w := range d.Server.Workers() {
 		addrs[w.Worker] = server.LabelOf(&w, server.AddrLabel)
@@ -68,17 +71,21 @@ func (d *Doctor) examineAll(ctx context.Context, status *wire.Cluster) []examine
 		}
 	}
 	delete(addrs, d.Server.ID)
-	list := []examined{{Report: d.examine()}}
+	list := []examined{{Report: own}}
 	var mu sync.Mutex
 	var work sync.WaitGroup
 	for id, addr := range addrs {
 		work.Go(func() {
 			began := time.Now()
-			body, err := d.Server.Net.Call(ctx, addr, CallExamine, nil)
+			body, err := d.Server.Net.Call(ctx, addr, call, nil)
 			e := examined{Report: &Report{}}
 			if err != nil || json.Unmarshal(body, e.Report) != nil {
 				d.Server.Log.Debug("a node does not examine itself", "node", id, "err", err)
 				return
+			}
+			e.Node, e.Findings = id, e.Findings[:min(len(e.Findings), maxFindings)]
+			for i := range e.Findings {
+				e.Findings[i].Node = id
 			}
 			e.error = time.Since(began)
 			e.ahead = time.Until(time.Unix(0, e.Time))

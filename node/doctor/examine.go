@@ -28,15 +28,18 @@ type Doctor struct {
 	Net               *peer.Net
 	Disk              *resources.Disk
 	Server            *server.Server // nil on a worker node
-	// Parts add the findings of other parts of the node.
-	Parts []func(*Report)
+	// Checks and Parts add the findings of other parts of the node. Checks must be quick, and every user can read their findings.
+	Checks, Parts []func(*Report)
 	// Connections returns the findings about the connections of the cluster. It is nil on a worker node.
 	Connections func(ctx context.Context, queue string) []wire.Finding
+
+	health healthCache
 }
 
 // Serve starts to answer the doctors of other nodes.
 func (d *Doctor) Serve() {
 	d.Net.HandleCall(CallExamine, func(context.Context, []byte) ([]byte, error) { return json.Marshal(d.examine()) })
+	d.Net.HandleCall(CallHealth, func(context.Context, []byte) ([]byte, error) { return json.Marshal(d.checkHealth()) })
 }
 
 // CallExamine asks a node to examine itself.
@@ -57,7 +60,7 @@ func (e *Report) Add(severity, about, fix, format string, args ...any) {
 
 // examine looks for problems of this node.
 func (d *Doctor) examine() *Report {
-	e := &Report{Node: d.ID, Version: d.Release}
+	e := d.checkHealth()
 	d.examineDisk(e)
 	d.examineCertificate(e)
 	d.examineAccess(e)
@@ -137,13 +140,8 @@ func measureSync(dir string) (median time.Duration, err error) {
 }
 
 func (d *Doctor) examineCertificate(e *Report) {
-	const renew = "Renew the certificate with windrow cluster tls init. The node uses the new file without a restart."
-	expires, err := d.Net.CheckCertificate()
-	switch {
-	case err != nil:
-		e.Add(wire.SeverityError, "certificate", renew, "Other nodes refuse this node's certificate: %v", err)
-	case !expires.IsZero() && time.Until(expires) < peer.ExpiresSoon:
-		e.Add(wire.SeverityWarning, "certificate", renew, "The node's certificate expires on %s.", expires.Format(time.DateOnly))
+	if _, err := d.Net.CheckCertificate(); err != nil {
+		e.Add(wire.SeverityError, "certificate", renewCertificate, "Other nodes refuse this node's certificate: %v", err)
 	}
 }
 

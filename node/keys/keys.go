@@ -80,6 +80,9 @@ func (m *Manager) Serve() {
 // LacksKeys reports whether this server lacks a key that the cluster uses.
 func (m *Manager) LacksKeys() bool { return len(m.missing()) > 0 }
 
+// MissingKeys returns the number of such keys.
+func (m *Manager) MissingKeys() int { return len(m.missing()) }
+
 func (m *Manager) missing() []string { return slices.DeleteFunc(m.needed(), m.Has) }
 
 // Has reports whether this server has the key with an id.

@@ -42,7 +42,9 @@ func (s source) Quotas() (list []Quota) {
 
 func (source) Workers() []queue.WorkerView { return []queue.WorkerView{{Running: 4, Outstanding: 1}} }
 func (source) Now() int64                  { return 0 }
-func (source) Figures() Figures            { return Figures{Leader: true} }
+func (source) Figures() Figures            { return Figures{Leader: true, HeapLimit: 1} }
+
+func withTLS() NodeFigures { return NodeFigures{CertificateExpiry: time.Unix(1, 0)} }
 
 func text(t *testing.T, s *Set) string {
 	t.Helper()
@@ -54,7 +56,7 @@ func text(t *testing.T, s *Set) string {
 }
 
 func TestMetrics_areAllWritten(t *testing.T) {
-	s := New(source{queues: 1})
+	s := New(withTLS, source{queues: 1})
 	s.Moved(queue.Success, "")
 	s.Moved(queue.Failure, queue.ErrTrap)
 	s.Moved(queue.Failure, "MyOwnError")
@@ -90,7 +92,7 @@ func TestMetrics_areAllWritten(t *testing.T) {
 }
 
 func TestMetrics_limitNames(t *testing.T) {
-	out := text(t, New(source{queues: MaxNamed + 50}))
+	out := text(t, New(withTLS, source{queues: MaxNamed + 50}))
 	if n := strings.Count(out, "\nwindrow_queue_pending{"); n != MaxNamed+1 {
 		t.Errorf("%d queues are told apart", n)
 	}
@@ -103,7 +105,7 @@ func TestMetrics_limitNames(t *testing.T) {
 }
 
 func TestQuotasOfManyNamespaces_areBounded(t *testing.T) {
-	out := text(t, New(source{queues: MaxNamed + 50}))
+	out := text(t, New(withTLS, source{queues: MaxNamed + 50}))
 	if n := strings.Count(out, "\nwindrow_quota_used{"); n != 2*(MaxNamed+1) || !strings.Contains(out, `windrow_quota_used{namespace="",quota="tasks"} 150`) {
 		t.Errorf("%d quotas are told apart, or the rest is not counted", n)
 	}
@@ -116,7 +118,8 @@ func TestQuotasOfManyNamespaces_areBounded(t *testing.T) {
 // -update, it writes the file.
 func TestDocs_areCurrent(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("# Metrics\n\nEvery node exposes Prometheus metrics at `/metrics`:\n\n```sh\ncurl -s http://127.0.0.1:8080/metrics | grep windrow_queue\n```\n\n" +
+	b.WriteString("# Metrics\n\nServers report on the cluster and on themselves. A worker reports only on its own process, disk, sandbox,\ncertificate and traces. " +
+		"Every node exposes its Prometheus metrics at `/metrics`:\n\n```sh\ncurl -s http://127.0.0.1:8080/metrics | grep windrow_queue\n```\n\n" +
 		"Metric names and labels are stable, although new ones may be added. " +
 		"You also get the standard Go and process metrics\n(`go_…`, `process_…`).\n\n| Metric | Kind | Labels | Meaning |\n| --- | --- | --- | --- |\n")
 	for _, m := range List {
@@ -140,7 +143,7 @@ func TestDocs_areCurrent(t *testing.T) {
 // TestMoved_everyState counts transitions to every state, and to one that only
 // a newer version knows.
 func TestMoved_everyState(t *testing.T) {
-	s := New(source{})
+	s := New(withTLS, source{})
 	for to := range 256 {
 		s.Moved(queue.State(to), "")
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// Source provides the values of a node that are read on request.
+// Source provides the values of a server that are read on request.
 type Source interface {
 	// QueueSizes returns the queues of all namespaces, sorted by name.
 	QueueSizes() []queue.QueueView
@@ -39,20 +39,29 @@ type Quota struct {
 	Used, Limit     int64
 }
 
-// Figures contains the values of the node itself.
+// Figures contains the values of the server itself.
 type Figures struct {
 	Leader                            bool
 	Term, Committed, Applied, Durable uint64
 	ProposalsQueued                   int
-	FreeBytes, NeededBytes            uint64 // of the disk with the data folder
-	Isolated                          int    // number of isolated log entries
+	Isolated                          int // number of isolated log entries
 	Differences                       uint64
-	MissingLayers                     int // number of missing sandbox layers
+	HeapBytes, HeapLimit              int64 // a limit of 0 means none
+	MissingKeys                       int   // number of keys for secrets
+	BackupsFail                       bool
+}
+
+// NodeFigures contains the values that every node has.
+type NodeFigures struct {
+	FreeBytes, NeededBytes int64     // of the disk with the data folder
+	MissingLayers          int       // number of missing sandbox layers
+	CertificateExpiry      time.Time // zero without TLS
 }
 
 // Set contains the counters and the source of the other values.
 type Set struct {
 	registry *prometheus.Registry
+	node     func() NodeFigures
 	source   Source
 	moves    *prometheus.CounterVec
 	failures *prometheus.CounterVec
@@ -67,9 +76,9 @@ type Set struct {
 
 var _ prometheus.Collector = (*Set)(nil)
 
-// New returns a set whose counters are 0.
-func New(source Source) *Set {
-	s := &Set{registry: prometheus.NewRegistry(), source: source}
+// New returns a set whose counters are 0. The source is nil on a worker node, which reports nothing about the cluster.
+func New(node func() NodeFigures, source Source) *Set {
+	s := &Set{registry: prometheus.NewRegistry(), node: node, source: source}
 	s.moves = prometheus.NewCounterVec(prometheus.CounterOpts{Name: moves.Name, Help: moves.Help}, moves.Labels)
 	s.failures = prometheus.NewCounterVec(prometheus.CounterOpts{Name: failures.Name, Help: failures.Help}, failures.Labels)
 	s.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Name: requests.Name, Help: requests.Help}, requests.Labels)
@@ -83,8 +92,10 @@ func New(source Source) *Set {
 	for st := queue.Pending; st.String() != ""; st++ {
 		s.byState[st] = s.moves.WithLabelValues(st.String())
 	}
-	s.registry.MustRegister(s.moves, s.failures, s.requests, s.seconds, s.attempts, s.delivery, s.panics, s.spans, s,
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	if source != nil {
+		s.registry.MustRegister(s.moves, s.failures, s.requests, s.seconds, s.attempts, s.delivery, s.panics)
+	}
+	s.registry.MustRegister(s.spans, s, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return s
 }
 
@@ -172,25 +183,44 @@ func (s *Set) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(m Metric, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(desc(&m), prometheus.GaugeValue, v, labels...)
 	}
+	own := s.node()
+	gauge(free, float64(own.FreeBytes))
+	gauge(needed, float64(own.NeededBytes))
+	gauge(weak, float64(own.MissingLayers))
+	if !own.CertificateExpiry.IsZero() {
+		gauge(certificateExpiry, float64(own.CertificateExpiry.Unix()))
+	}
+	if s.source != nil {
+		s.collectServer(gauge)
+	}
+}
+
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+func (s *Set) collectServer(gauge func(Metric, float64, ...string)) {
 	s.collectQueues(gauge)
 	s.collectWebhooks(gauge)
 	s.collectQuotas(gauge)
 	f := s.source.Figures()
-	lead := 0.0
-	if f.Leader {
-		lead = 1
-	}
-	gauge(leader, lead)
+	gauge(leader, oneIf(f.Leader))
 	gauge(term, float64(f.Term))
 	gauge(committed, float64(f.Committed))
 	gauge(applied, float64(f.Applied))
 	gauge(durable, float64(f.Durable))
 	gauge(queued, float64(f.ProposalsQueued))
-	gauge(free, float64(f.FreeBytes))
-	gauge(needed, float64(f.NeededBytes))
 	gauge(isolated, float64(f.Isolated))
 	gauge(differs, float64(f.Differences))
-	gauge(weak, float64(f.MissingLayers))
+	gauge(missingKeys, float64(f.MissingKeys))
+	gauge(backupsFail, oneIf(f.BackupsFail))
+	gauge(heapUsed, float64(f.HeapBytes))
+	if f.HeapLimit > 0 {
+		gauge(heapLimit, float64(f.HeapLimit))
+	}
 	var ready, silent, all, held float64
 	for _, w := range s.source.Workers() {
 		if w.Silent {

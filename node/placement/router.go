@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/cluster/submit"
 	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/node/blobs"
@@ -77,6 +78,7 @@ func (r *Router) forward(ctx context.Context, q *request, unreferenced []string)
 			"this request runs code of namespace %s, but no worker serves it: start one, or add it to --namespaces of this server", q.Namespace)
 	}
 	var failures []error
+	reached := false
 	for _, w := range workers[:min(len(workers), maxTries)] {
 		for _, digest := range unreferenced {
 			r.Uploads.OfWorker(w.Worker, w.Namespaces).Add(digest, 0)
@@ -85,11 +87,16 @@ func (r *Router) forward(ctx context.Context, q *request, unreferenced []string)
 		if err == nil || host.IsModuleFault(err) {
 			return out, err
 		}
+		reached = reached || !errors.Is(err, peer.ErrUnreachable)
 		failures = append(failures, fmt.Errorf("worker %s: %w", w.Worker, err))
 	}
-	return reply{}, refusal.New(wire.CodeBusy,
-		"no worker of namespace %s could run the code (%v): try again later, and check that servers can reach the --raft-addr of workers",
-		q.Namespace, errors.Join(failures...))
+	if !reached { // clients silently repeat a request while the cluster is busy, which would not help here
+		return reply{}, refusal.New(wire.CodeConflict,
+			"this request runs code of namespace %s, but server %s cannot reach its workers (%v): "+
+				"let the servers connect to the --advertise-raft address of a worker, or add the namespace to --namespaces of this server",
+			q.Namespace, r.Server.ID, errors.Join(failures...))
+	}
+	return reply{}, refusal.New(wire.CodeBusy, "no worker of namespace %s could run the code (%v): try again later", q.Namespace, errors.Join(failures...))
 }
 
 // workersOf returns the workers that accept work of a namespace. Their order is stable, so that the next upload

@@ -2,6 +2,7 @@ package workernode
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"io"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"net/http/httptrace"
 	"net/http/httputil"
 	"net/url"
+	"path"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -28,9 +30,13 @@ type Proxy struct {
 	// Local reports that only this machine can reach the proxy. Insecure allows others to reach
 	// servers that require no token.
 	Local, Insecure bool
+	// WriteMetrics writes the metrics of this node.
+	WriteMetrics func(io.Writer) error
 
 	rest httputil.ReverseProxy
 	warn sync.Once
+	// scraper is the hash of the last Authorization header with which a server has allowed reading the metrics.
+	scraper atomic.Pointer[[sha256.Size]byte]
 }
 
 // Forward makes the proxy ready to serve. It sends requests with the transport.
@@ -52,6 +58,10 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		refuse(w, err)
+		return
+	}
+	if path.Clean(r.URL.Path) == metricsPath && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+		p.serveMetrics(w, r)
 		return
 	}
 	p.rest.ServeHTTP(w, r)

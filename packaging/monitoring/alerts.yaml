@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. All servers report the same numbers about queues, so the rules use
-# the highest one of each job. A job is one cluster.
+# the highest one of each job. A job is one cluster, with its servers and its workers.
 groups:
   - name: windrow
     rules:
@@ -38,6 +38,45 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} will have no disk space for new work within a day"
           description: Enlarge the disk, or keep finished tasks for a shorter time.
+      - alert: WindrowMemoryLow
+        expr: windrow_memory_used_bytes >= windrow_memory_limit_bytes
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} accepts no new work, because its memory is almost full"
+          description: Let waiting tasks finish, purge some, or give the servers more memory.
+      - alert: WindrowMemoryFillsUp
+        expr: windrow_memory_used_bytes / windrow_memory_limit_bytes > 0.8 < 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will soon have no memory for new work"
+          description: Let waiting tasks finish, purge some, or give the servers more memory.
+      - alert: WindrowCertificateExpiresSoon
+        expr: windrow_certificate_expiry_timestamp_seconds - time() < 14 * 86400 >= 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within two weeks"
+          description: Renew it with `windrow cluster tls init`. The node needs no restart.
+      - alert: WindrowCertificateExpires
+        expr: windrow_certificate_expiry_timestamp_seconds - time() < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has expired, or will within a day"
+          description: Renew it with `windrow cluster tls init`. The node needs no restart.
+      - alert: WindrowBackupsFail
+        expr: max by (job) (windrow_backup_failing) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The scheduled backups of {{ $labels.job }} fail"
+          description: The leader's log says why.
+      - alert: WindrowSecretsKeyMissing
+        expr: windrow_secrets_keys_missing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks a key for secrets"
+          description: Tasks depend on the other servers for credentials. `windrow cluster doctor` says what to do.
       - alert: WindrowNoWorkers
         expr: max by (job) (windrow_worker_slots) == 0
         for: 2m

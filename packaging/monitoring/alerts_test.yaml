@@ -64,3 +64,61 @@ tests:
               description: "`windrow task list --state failure` shows them."
       - alertname: WindrowBug
         eval_time: 40m
+  - interval: 1m
+    input_series:
+      - {series: 'windrow_memory_used_bytes{job="a",instance="n1"}', values: "100x20"}
+      - {series: 'windrow_memory_used_bytes{job="a",instance="n2"}', values: "90x20"}
+      - {series: 'windrow_memory_used_bytes{job="a",instance="n3"}', values: "10x20"}
+      - {series: 'windrow_memory_limit_bytes{job="a",instance="n1"}', values: "100x20"}
+      - {series: 'windrow_memory_limit_bytes{job="a",instance="n2"}', values: "100x20"}
+      - {series: 'windrow_memory_limit_bytes{job="a",instance="n3"}', values: "100x20"}
+      - {series: 'windrow_certificate_expiry_timestamp_seconds{job="a",instance="n1"}', values: "3600x20"}
+      - {series: 'windrow_certificate_expiry_timestamp_seconds{job="a",instance="n2"}', values: "500000x20"}
+      - {series: 'windrow_certificate_expiry_timestamp_seconds{job="a",instance="n3"}', values: "9000000x20"}
+      - {series: 'windrow_backup_failing{job="a",instance="n1"}', values: "1x20"}
+      - {series: 'windrow_backup_failing{job="a",instance="n2"}', values: "0x20"}
+      - {series: 'windrow_secrets_keys_missing{job="a",instance="n1"}', values: "1x20"}
+      - {series: 'windrow_secrets_keys_missing{job="a",instance="n2"}', values: "0x20"}
+    alert_rule_test:
+      - alertname: WindrowMemoryLow
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: a, instance: n1, severity: critical}
+            exp_annotations:
+              summary: n1 accepts no new work, because its memory is almost full
+              description: Let waiting tasks finish, purge some, or give the servers more memory.
+      - alertname: WindrowMemoryFillsUp
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: a, instance: n2, severity: warning}
+            exp_annotations:
+              summary: n2 will soon have no memory for new work
+              description: Let waiting tasks finish, purge some, or give the servers more memory.
+      - alertname: WindrowCertificateExpiresSoon
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: a, instance: n2, severity: warning}
+            exp_annotations:
+              summary: The certificate of n2 expires within two weeks
+              description: Renew it with `windrow cluster tls init`. The node needs no restart.
+      - alertname: WindrowCertificateExpires
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: a, instance: n1, severity: critical}
+            exp_annotations:
+              summary: The certificate of n1 has expired, or will within a day
+              description: Renew it with `windrow cluster tls init`. The node needs no restart.
+      - alertname: WindrowBackupsFail
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: a, severity: critical}
+            exp_annotations:
+              summary: The scheduled backups of a fail
+              description: The leader's log says why.
+      - alertname: WindrowSecretsKeyMissing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: a, instance: n1, severity: warning}
+            exp_annotations:
+              summary: n1 lacks a key for secrets
+              description: Tasks depend on the other servers for credentials. `windrow cluster doctor` says what to do.

@@ -69,5 +69,5 @@ ingress:
 
 # For the Prometheus operator and Grafana.
 monitoring:
-  enabled: false # ServiceMonitor, alert rules and dashboard
-  labels: {} # of the ServiceMonitor and the rules, if your Prometheus selects them by label
+  enabled: false # ServiceMonitor, PodMonitor, alert rules and dashboard
+  labels: {} # of the monitors and the rules, if your Prometheus selects them by label

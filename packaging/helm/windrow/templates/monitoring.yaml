@@ -25,6 +25,29 @@ spec:
         serverName: {{ $name }}
 ---
 apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}-worker
+  labels:
+    {{- include "windrow.labels" . | nindent 4 }}
+    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "windrow.selector" . | nindent 6 }}
+      app.kubernetes.io/component: worker
+  podMetricsEndpoints:
+    - port: https
+      relabelings:
+        - {replacement: {{ include "windrow.job" . }}, targetLabel: job}
+        - {sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+      scheme: https
+      authorization: {credentials: {name: {{ include "windrow.secret" . }}, key: metrics.token}}
+      tlsConfig:
+        ca: {secret: {name: {{ .Values.tls.workerSecret | default (printf "%s-worker-tls" $name) }}, key: ca.crt}}
+        serverName: {{ $name }}-worker-0.{{ $name }}-worker.{{ .Release.Namespace }}.svc # all workers share one certificate
+---
+apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
