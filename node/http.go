@@ -104,7 +104,7 @@ func (n *Node) announce(ctx context.Context, addr string) {
 // Backends returns the parts of a server that each group of endpoints uses.
 func (n *Node) Backends() api.Backends {
 	s, tasks := n.server, n.taskReader()
-	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress}
+	secrets := sealer{server: s, secrets: n.secrets, egress: n.egress, runsTasks: n.cfg.Role == RoleAll}
 	router := &placement.Router{Local: n.runner, Server: s, Modules: n.modules, Uploads: n.submitter.UploadQuota}
 	return api.Backends{
 		State:     s,

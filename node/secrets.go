@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/cluster/peer"
@@ -11,6 +12,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/keyring"
 	"github.com/windrow-dev/windrow/node/keys"
 	"github.com/windrow-dev/windrow/node/server"
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // openSecrets reads the cluster's keys for secrets.
@@ -33,9 +35,10 @@ func (n *Node) loadKeys() (*keyring.Keyring, error) {
 
 // sealer encrypts the secrets of settings and webhooks, and checks their addresses.
 type sealer struct {
-	server  *server.Server
-	secrets *secret.Store
-	egress  egress.Guard
+	server    *server.Server
+	secrets   *secret.Store
+	egress    egress.Guard
+	runsTasks bool
 }
 
 // sealWithin limits the time in which a server learns the current key.
@@ -59,3 +62,12 @@ func (s sealer) Unseal(sealed string, to ...string) ([]byte, error) {
 
 // Reachable implements settings.Backend.
 func (s sealer) Reachable(u *url.URL) error { return s.egress.CheckTarget(u) }
+
+// ReachableByTasks implements settings.Backend. This node's egress rules decide only if no other node runs tasks.
+func (s sealer) ReachableByTasks(u *url.URL) error {
+	isOtherNode := func(w queue.WorkerView) bool { return w.Worker != s.server.ID && len(server.ListenersOf(&w)) > 0 }
+	if !s.runsTasks || slices.ContainsFunc(s.server.Workers(), isOtherNode) {
+		return egress.CheckURL(u)
+	}
+	return s.Reachable(u)
+}

@@ -220,13 +220,17 @@ func (h *Handlers) secretsExist(namespace string, now *command.ConnectionSecrets
 	return nil
 }
 
-// CheckReachable checks a URL that the cluster will call.
+// CheckReachable checks a URL that a server will call.
 func (h *Handlers) CheckReachable(field, text string) error {
+	return checkURL(h.backend.Reachable, field, text)
+}
+
+func checkURL(reachable func(*url.URL) error, field, text string) error {
 	u, err := url.Parse(text)
 	if err != nil {
 		return endpoint.FieldError(field, "not a valid URL")
 	}
-	if err := h.backend.Reachable(u); err != nil {
+	if err := reachable(u); err != nil {
 		return endpoint.FieldError(field, err.Error())
 	}
 	return nil

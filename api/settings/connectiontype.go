@@ -33,7 +33,7 @@ func (h *Handlers) checkSystem(c *command.Connection, extra map[string]json.RawM
 	var err error
 	switch t.Name {
 	case wire.ConnectionHTTP:
-		err = h.CheckReachable("base_url", c.BaseURL)
+		err = checkURL(h.backend.ReachableByTasks, "base_url", c.BaseURL)
 	case wire.ConnectionAWS:
 		err = h.checkEndpoint(extra)
 	default:
@@ -75,7 +75,7 @@ func (h *Handlers) checkHost(c *command.Connection, t *wire.ConnectionType) erro
 		return endpoint.FieldError("port", "required for connections of type "+t.Name)
 	}
 	c.Host = host
-	return h.CheckReachable("host", "https://"+net.JoinHostPort(host, strconv.Itoa(int(max(c.Port, 1)))))
+	return checkURL(h.backend.ReachableByTasks, "host", "https://"+net.JoinHostPort(host, strconv.Itoa(int(max(c.Port, 1)))))
 }
 
 // checkEndpoint checks the endpoint of a connection to AWS, or to a system with the same API.
@@ -94,7 +94,7 @@ func (h *Handlers) checkEndpoint(extra map[string]json.RawMessage) error {
 	if !isHTTP || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || strings.ContainsAny(text, "?#@") {
 		return endpoint.FieldError(field, "must be a URL without a path and a password, such as https://minio.example.com:9000")
 	}
-	return h.CheckReachable(field, text)
+	return checkURL(h.backend.ReachableByTasks, field, text)
 }
 
 func checkExactlyOnce(kind string, extra map[string]json.RawMessage) error {
@@ -142,7 +142,7 @@ func isCertificates(raw json.RawMessage) bool {
 // parameterLists names the members of extra that contain parameters of requests. They are always secret.
 var parameterLists = []string{"query", "token_params"}
 
-// checkHTTPLogin checks the members of extra with which a server logs in to an HTTP API.
+// checkHTTPLogin checks the members of extra with which a worker logs in to an HTTP API.
 func (h *Handlers) checkHTTPLogin(c *command.Connection, extra map[string]json.RawMessage) error {
 	for _, name := range parameterLists {
 		var texts map[string]string
@@ -160,5 +160,5 @@ func (h *Handlers) checkHTTPLogin(c *command.Connection, extra map[string]json.R
 	case c.Login == "":
 		return endpoint.FieldError("login", "required with extra.token_url: set the client id as login, and the client secret as password")
 	}
-	return h.CheckReachable("extra.token_url", address)
+	return checkURL(h.backend.ReachableByTasks, "extra.token_url", address)
 }

@@ -14,6 +14,8 @@ type Backend interface {
 	Document(kind, namespace, name string, version uint32) (command.Document, bool)
 	// Reachable refuses a URL that certainly leads to an address that is not allowed.
 	Reachable(u *url.URL) error
+	// ReachableByTasks does the same for a connection, which other nodes may open under their own rules.
+	ReachableByTasks(u *url.URL) error
 	// TestConnection lets a worker of a queue, whose name can be empty, connect to the external system. It limits its own
 	// time. The error reports that the test could not be started.
 	TestConnection(ctx context.Context, namespace, name, queueName string) (wire.ConnectionTest, error)

@@ -198,7 +198,7 @@ func TestHostCalls_areOnlyForTheAssignedWorker(t *testing.T) {
 	}
 
 	conn := r.connect()
-	if _, err := conn.Report(t.Context(), &workerproto.Report{Limit: &workerproto.Limit{Seq: 1, Running: 1}}); err != nil {
+	if _, err := conn.Report(t.Context(), &workerproto.Report{Limit: workerproto.Limit{Seq: 1, Running: 1}}); err != nil {
 		t.Fatal(err)
 	}
 	id := r.submit("sales", 2, queue.Payload{})

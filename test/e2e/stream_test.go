@@ -53,7 +53,7 @@ func pongServer(t *testing.T) (addr *net.TCPAddr, asked <-chan string) {
 }
 
 // TestStreams lets a task use a connection of the type tcp, on a worker and on a server.
-// If the server that connects the worker is lost, the task runs again and sees no error. If the system never
+// If the worker's server is lost, the task continues. If the system never
 // answers, the task ends at its deadline.
 func TestStreams(t *testing.T) {
 	t.Parallel()

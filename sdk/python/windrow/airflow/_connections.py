@@ -1,4 +1,4 @@
-"""Connections and hooks. A server logs in, so tasks cannot read passwords.
+"""Connections and hooks. The worker logs in, so tasks cannot read passwords.
 
 The code of providers receives what a driver needs for that: the name of the connection as the host, and a placeholder as the password.
 The user's code receives the real fields. It gets the placeholder only for drivers, and an error for all other secret fields.

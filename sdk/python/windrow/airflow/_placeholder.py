@@ -32,7 +32,7 @@ _TOOL = 3  # of sys.monitoring; it has no reserved use
 def refuse(conn_id: str, field: str, problem: str = "") -> NoReturn:
     _refusal.stop(
         Fatal(
-            f"{problem or f'tasks cannot read {field} of connection {conn_id}'}, because a server logs in for them. If your code needs the value itself,"
+            f"{problem or f'tasks cannot read {field} of connection {conn_id}'}, because a worker logs in for them. If your code needs the value itself,"
             f' store the URL or JSON of the connection as a secret, and set AIRFLOW_CONN_{conn_id.upper()} = "${{secrets.NAME}}" in [tool.windrow.env]',
             type="hidden_credential",
         )
