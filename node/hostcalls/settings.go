@@ -74,7 +74,8 @@ func (c clusterCalls) SetVariable(ctx context.Context, task queue.ID, fence queu
 	case ask.Value == nil && c.secrets.Variable(spec.Namespace, ask.Name) == nil:
 		return nil
 	case ask.Value == nil:
-		return c.propose(ctx, task, "variable", &command.DeleteDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Idem: idempotencyOf(ctx)})
+		remove := &command.DeleteDocument{Kind: command.KindVariable, Namespace: spec.Namespace, Name: ask.Name, Idem: idempotencyOf(ctx)}
+		return c.propose(ctx, task, "variable", remove)
 	case !submit.IsName(ask.Name):
 		return fmt.Errorf("%.200q is not the name of a variable: %s", ask.Name, submit.NameRules["variable"])
 	case len(ask.Value) > queue.MaxInline:

@@ -20,7 +20,7 @@ func (g *Group) ConnectionCommand() *cobra.Command {
 	cmd := cli.Parent(&cobra.Command{
 		Use:     "connection",
 		Short:   "Manage connections to external systems",
-		Example: "  windrow connection set warehouse postgresql://etl@db.example.com/shop --ask-password\n  windrow connection test warehouse\n  windrow connection test warehouse --queue etl",
+		Example: "  windrow connection set warehouse postgresql://etl@db.example.com/shop --ask-password\n  windrow connection test warehouse",
 	})
 	k := &settingCommands[wire.Connection]{
 		kind: "connection", example: "github", short: "Show a connection without its secrets",

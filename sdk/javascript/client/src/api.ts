@@ -493,6 +493,8 @@ export interface ConnectionTest {
   /** why the test failed, and what to do */
   error?: string;
   took_ms: number;
+  /** `worker` is the node that has run the test. It is empty if none has. */
+  worker?: string;
   /** `server_version` is the version that the external system reports, if it does. */
   server_version?: string;
   /** whether the connection was encrypted */
@@ -3073,7 +3075,7 @@ export interface Endpoints {
   /** Delete a connection */
   "DELETE /v1/connections/{name}": { response: void };
   /** Test a connection */
-  "POST /v1/connections/{name}/test": { query?: { consistency?: "stale" | "linearizable" }; response: ConnectionTest };
+  "POST /v1/connections/{name}/test": { query?: { queue?: string; consistency?: "stale" | "linearizable" }; response: ConnectionTest };
   /** List state keys */
   "GET /v1/state": { query?: { task?: string; prefix?: string; consistency?: "stale" | "linearizable"; limit?: number; cursor?: string }; response: StateEntryList };
   /** Change several state keys */
@@ -3103,7 +3105,7 @@ export interface Endpoints {
   /** Get the state of the cluster */
   "GET /v1/cluster": { response: Cluster };
   /** Find out what is wrong */
-  "GET /v1/cluster/diagnosis": { response: Diagnosis };
+  "GET /v1/cluster/diagnosis": { query?: { queue?: string }; response: Diagnosis };
   /** Add a node to the cluster */
   "POST /v1/cluster/join": { body: Join; response: Cluster };
   /** Transfer leadership to another node */
