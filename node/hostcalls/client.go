@@ -1,18 +1,23 @@
 package hostcalls
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"maps"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/capability"
+	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
 const (
@@ -89,7 +94,7 @@ func (c *Client) call(ctx context.Context, q *request) capability.Reply {
 func (c *Client) tryEach(ctx context.Context, q *request, limit time.Duration) (capability.Reply, bool) {
 	addrs, withoutKey := c.order(), 0
 	for _, addr := range addrs {
-		limited, cancel := context.WithTimeout(ctx, limit)
+		limited, cancel := context.WithTimeout(ctx, limit+requestedWait(q))
 		reply, err := c.send(limited, addr, q)
 		cancel()
 		q.Repeated = true
@@ -105,6 +110,24 @@ func (c *Client) tryEach(ctx context.Context, q *request, limit time.Duration) (
 		}
 	}
 	return capability.Reply{}, false
+}
+
+// requestedWait returns an upper bound for the time that a call asks the API to wait, as in GET /v1/tasks/ID?wait=20s.
+func requestedWait(q *request) time.Duration {
+	if q.Op != abi.OpAPI {
+		return 0
+	}
+	line, _, _ := bytes.Cut(q.Data, []byte("\n"))
+	_, rawQuery, _ := bytes.Cut(line, []byte("?"))
+	query, _ := url.ParseQuery(string(rawQuery)) // the API reports mistakes
+	if !query.Has("wait") {
+		return 0
+	}
+	wait, err := wire.ParseDuration(query.Get("wait"))
+	if err != nil || wait < 0 { // without a value, the API chooses
+		return endpoint.MaxWait
+	}
+	return min(wait.Std(), endpoint.MaxWait)
 }
 
 // order returns the addresses of the servers, with the most recent failure last.

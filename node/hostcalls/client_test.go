@@ -9,6 +9,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/peer"
 	"github.com/windrow-dev/windrow/runtime/capability"
+	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
@@ -72,4 +73,15 @@ func TestClient_waitsForAPausedServerOnlyOnce(t *testing.T) {
 			t.Errorf("10 calls took %v, with %d keys", took, len(keys))
 		}
 	})
+}
+
+func TestClient_doesNotInterruptALongPoll(t *testing.T) {
+	for _, query := range []string{"wait=10.000s", "a=b&wait"} {
+		synctest.Test(t, func(t *testing.T) {
+			q := &request{HostCall: worker.HostCall{Op: abi.OpAPI, Data: []byte("GET /v1/tasks/a?" + query + "\n")}}
+			if reply := fakeClient("slow healthy", 0, map[string]bool{}).call(t.Context(), q); string(reply.Data) != "slow" {
+				t.Errorf("?%s is answered by %s", query, reply.Data)
+			}
+		})
+	}
 }
