@@ -114,6 +114,11 @@ const (
 	snapshotScale   = 512 << 10
 )
 
+// scaled applies TimeoutFactor to a time limit.
+func (c *Config) scaled(d time.Duration) time.Duration {
+	return time.Duration(max(c.TimeoutFactor, 1)) * d
+}
+
 func (c *Config) defaults() error {
 	if c.Folder == nil || c.Net == nil || c.StateMachine == nil || c.Log == nil {
 		return errors.New("cluster: Folder, Net, StateMachine and Log are required")

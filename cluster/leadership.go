@@ -181,7 +181,7 @@ func (n *Node) passRestored() bool {
 // also counts late answers to older heartbeats. After a pause of the process or of the
 // network, an old leader would find them and confirm itself.
 func (n *Node) confirmTerm(term uint64) error {
-	ctx, cancel := context.WithTimeout(n.ctx, readLimit)
+	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.scaled(readLimit))
 	defer cancel()
 	voters, asked, agreed := 0, 0, 0
 	servers := n.servers()

@@ -59,7 +59,7 @@ const memberLimit = 300 * time.Millisecond
 // Members returns the servers of the cluster, ordered by id. It asks each
 // server for its current values.
 func (n *Node) Members(ctx context.Context) []Member {
-	ctx, cancel := context.WithTimeout(ctx, memberLimit)
+	ctx, cancel := context.WithTimeout(ctx, n.cfg.scaled(memberLimit))
 	defer cancel()
 	leader, _ := n.Leadership()
 	servers := n.servers()

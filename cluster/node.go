@@ -168,9 +168,8 @@ func (n *Node) open() error {
 	conf := raft.DefaultConfig()
 	conf.LocalID = n.id
 	conf.Logger = logger
-	scaled := func(d time.Duration) time.Duration { return time.Duration(max(n.cfg.TimeoutFactor, 1)) * d }
-	conf.HeartbeatTimeout, conf.ElectionTimeout = scaled(heartbeatTimeout), scaled(electionTimeout)
-	conf.LeaderLeaseTimeout, conf.CommitTimeout = scaled(leaseTimeout), n.cfg.commitTimeout
+	conf.HeartbeatTimeout, conf.ElectionTimeout = n.cfg.scaled(heartbeatTimeout), n.cfg.scaled(electionTimeout)
+	conf.LeaderLeaseTimeout, conf.CommitTimeout = n.cfg.scaled(leaseTimeout), n.cfg.commitTimeout
 	conf.MaxAppendEntries, conf.BatchApplyCh = appendEntries, true
 	conf.NoSnapshotRestoreOnStart = true
 	conf.SnapshotThreshold, conf.SnapshotInterval = ^uint64(0), neverInterval // the compactor takes the snapshots instead

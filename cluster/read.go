@@ -38,6 +38,16 @@ func (n *Node) ReadIndex(ctx context.Context) (uint64, error) {
 	return index, n.applied.wait(ctx, index)
 }
 
+// ConfirmLeader returns nil if no other node had become the leader before the call. Concurrent calls share one
+// round trip to a majority.
+func (n *Node) ConfirmLeader(ctx context.Context) error {
+	if n.alone() {
+		return nil
+	}
+	_, err := n.confirms.once(ctx)
+	return err
+}
+
 // alone reports whether this node leads and is the only voter. No other node
 // can take over without its vote, which would end its leadership first.
 func (n *Node) alone() bool {
@@ -81,7 +91,7 @@ func (n *Node) readIndex() (uint64, error) {
 	case l.Addr == "":
 		return 0, ErrNotLeader
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, readLimit)
+	ctx, cancel := context.WithTimeout(n.ctx, n.cfg.scaled(readLimit))
 	defer cancel()
 	b, err := n.cfg.Net.Call(ctx, l.Addr, callRead, nil)
 	if err != nil { // a failed read has no effect, so it is safe to retry

@@ -21,7 +21,7 @@ func mustOutgrow(t *testing.T) *server {
 func TestInstallSnapshot_slowDisk(t *testing.T) {
 	t.Parallel()
 	first := mustOutgrow(t)
-	late := &server{t: t, dir: t.TempDir(), name: "late", cfg: small(), restoring: func() { <-time.After(raftTimeout + raftTimeout/4) }}
+	late := &server{t: t, dir: t.TempDir(), name: "late", cfg: small(), restoring: func() { <-time.After(testTimeoutFactor*raftTimeout + time.Second) }}
 	late.cfg.Join = []string{first.addr}
 	late.mustRestart()
 	t.Cleanup(late.stop)

@@ -270,7 +270,7 @@ func (s *server) start() error {
 	s.state.restoring = s.restoring
 	cfg := s.cfg
 	cfg.Folder, cfg.Net, cfg.StateMachine, cfg.Log = s.folder, s.net, s.state, log
-	cfg.TimeoutFactor = 4 // on a busy machine, this process can stand still for longer than a leader's lease
+	cfg.TimeoutFactor = testTimeoutFactor
 	if s.void != nil {
 		cfg.StateMachine = s.void
 	}
@@ -382,3 +382,6 @@ func (s *server) mustFail() error {
 		return nil
 	}
 }
+
+// testTimeoutFactor allows for a busy machine, where this process can stand still for longer than a leader's lease.
+const testTimeoutFactor = 4

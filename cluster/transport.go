@@ -29,7 +29,7 @@ type transport struct {
 func newTransport(n *Node, logger hclog.Logger) *transport {
 	stream := &streamLayer{Listener: n.cfg.Net.Raft(), node: n, out: map[*outgoing]struct{}{}}
 	t := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Logger: logger, Stream: stream, MaxPool: 4, Timeout: raftTimeout,
+		Logger: logger, Stream: stream, MaxPool: 4, Timeout: n.cfg.scaled(raftTimeout),
 		// This turns off the pipeline of hashicorp/raft. It deadlocks if a follower refuses a
 		// request while others are in flight. Heartbeats continue, so the follower never gets another entry.
 		MaxRPCsInFlight: 1,
@@ -108,7 +108,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	if !ok {
 		return t.snapshots.InstallSnapshot(id, target, args, resp, data)
 	}
-	conn, err := t.node.cfg.Net.DialRaft(string(target), raftTimeout)
+	conn, err := t.node.cfg.Net.DialRaft(string(target), t.node.cfg.scaled(raftTimeout))
 	if err != nil {
 		return err
 	}
@@ -249,7 +249,7 @@ func (d *dialOnly) Close() error {
 // Dial implements raft.StreamLayer. It uses the normal limit for connecting,
 // because only the response to a snapshot takes long.
 func (d *dialOnly) Dial(addr raft.ServerAddress, _ time.Duration) (net.Conn, error) {
-	return d.streamLayer.Dial(addr, raftTimeout)
+	return d.streamLayer.Dial(addr, d.node.cfg.scaled(raftTimeout))
 }
 
 type advertised string

@@ -16,6 +16,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/node/backups"
 	"github.com/windrow-dev/windrow/queue/tracing"
+	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/module"
 )
 
@@ -39,6 +40,9 @@ type Config struct {
 	Queues          []string
 	Namespaces      []string
 	Labels          []string
+	WorkerTimeout   time.Duration
+	DrainTimeout    time.Duration
+	TimeoutFactor   int // for Raft and the connections between nodes
 	MaxTimeout      time.Duration
 	MaxModule       int64
 	ModuleLimits    int
@@ -119,6 +123,15 @@ func (c *Config) Check() error {
 	}
 	if c.BackupEvery < backups.CheckEvery {
 		fault("--backup-every %s: must be at least %s", c.BackupEvery, backups.CheckEvery)
+	}
+	if c.WorkerTimeout < workerproto.MinTimeout {
+		fault("--worker-timeout %s: must be at least %s", c.WorkerTimeout, workerproto.MinTimeout)
+	}
+	if c.DrainTimeout < 0 {
+		fault("--drain-timeout %s: must not be negative", c.DrainTimeout)
+	}
+	if c.TimeoutFactor < 1 || c.TimeoutFactor > 10 {
+		fault("--raft-timeout-factor: %d is not from 1 to 10", c.TimeoutFactor)
 	}
 	if c.BackupKeep < 1 {
 		fault("--backup-keep %d: must be at least 1", c.BackupKeep)

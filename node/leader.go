@@ -36,10 +36,12 @@ func (n *Node) openLeader(context.Context) error {
 	n.leader = lead.New(lead.Config{
 		Machine: machine, Proposer: proposer, Payloads: n.replica,
 		Submitter: n.submitter, Runs: n.replica, Nodes: n.replica, Values: n.blobs,
-		BlobSize: n.blobs.Size,
-		WaitIdle: func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
-		Awaited:  n.replica.Awaited,
-		Now:      now, Logger: n.log, Traces: n.taskTraces(machine, now), Poison: detector,
+		WorkerTimeout: n.cfg.WorkerTimeout,
+		Confirm:       func(ctx context.Context) error { return n.cluster.ConfirmLeader(ctx) },
+		BlobSize:      n.blobs.Size,
+		WaitIdle:      func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
+		Awaited:       n.replica.Awaited,
+		Now:           now, Logger: n.log, Traces: n.taskTraces(machine, now), Poison: detector,
 		Services: func(log *slog.Logger) []lead.Service {
 			return []lead.Service{scheduler.New(schedules, log), scheduler.NewBackfiller(schedules, log), webhook.NewDispatcher(webhooks, log)}
 		},

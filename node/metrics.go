@@ -5,13 +5,17 @@ import (
 	"slices"
 
 	"github.com/windrow-dev/windrow/cluster/command"
-	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/node/metrics"
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// count counts the transitions of a log entry.
-func (n *Node) count(moves []entry.Transition) {
+// count counts the transitions and repeats of a log entry.
+func (n *Node) count(e *state.Effects) {
+	for _, cause := range e.Repeats {
+		n.metrics.Repeated(cause)
+	}
+	moves := e.Transitions
 	for i := range moves {
 		if !moves[i].Run && moves[i].Schedule == 0 {
 			n.metrics.Moved(moves[i].To, moves[i].Error)

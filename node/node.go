@@ -73,8 +73,8 @@ type Parts struct {
 	ShareCode host.ShareCode
 	// Language replaces the language runtimes of the program.
 	Language func(name string) (*language.Runtime, error)
-	// TimeoutFactor lengthens Raft's timeouts, for servers that share a process with busy tests.
-	TimeoutFactor int
+	// LockID replaces that of the data directory. See folder.Folder.LockID.
+	LockID string
 
 	// LogSizes, MemTable and Reserve make files smaller. See cluster.Config and store.Options.
 	LogSizes          cluster.LogSizes
@@ -125,11 +125,11 @@ type Node struct {
 	backups   *backups.Service
 	guard     *guard.Guard // nil without authentication
 
-	broken  chan error                    // errors that stop the node
-	drains  []func(context.Context) error // see drain
-	closers []closer
-	stop    context.CancelFunc
-	tasks   sync.WaitGroup
+	broken      chan error            // errors that stop the node
+	drainWorker func(context.Context) // nil without a worker
+	closers     []closer
+	stop        context.CancelFunc
+	tasks       sync.WaitGroup
 }
 
 // Start opens a node. It returns when the node listens, which can be before its cluster has a
@@ -198,12 +198,10 @@ type closer struct {
 	close func(context.Context) error
 }
 
-// Time limits for closing. Supervisors usually kill a process after 30 s, so the total
-// is less. Running attempts get most of it.
+// Time limits for closing, which follows the drain. The systemd unit, Compose and the chart allow a minute for it.
 const (
 	closeWithin  = 25 * time.Second
 	closeGrace   = 2 * time.Second // for parts that exceed the limit
-	drainWithin  = 18 * time.Second
 	answerWithin = 3 * time.Second
 )
 
@@ -218,27 +216,29 @@ func (n *Node) onCloseWithin(what string, f func(context.Context) error) {
 }
 
 // drain lets the attempts finish that run on this node. All other parts still work meanwhile.
-func (n *Node) drain() error {
-	ctx, cancel := context.WithTimeout(context.Background(), drainWithin)
-	defer cancel()
-	faults := make([]error, len(n.drains))
-	var all sync.WaitGroup
-	for i, drain := range n.drains {
-		all.Go(func() { faults[i] = drain(ctx) })
+func (n *Node) drain(ctx context.Context) error {
+	if n.drainWorker == nil {
+		return nil
 	}
-	all.Wait()
-	n.drains = nil
-	return errors.Join(faults...)
+	ctx, cancel := context.WithTimeoutCause(ctx, n.cfg.DrainTimeout, errors.New("--drain-timeout has passed"))
+	defer cancel()
+	limit, giveUp := context.WithCancel(context.Background())
+	defer giveUp()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeWithin, giveUp) })()
+	return within(limit, func() error { n.drainWorker(ctx); return nil })
 }
 
-// Close drains the node, and closes the parts in reverse order. It abandons a part that hangs, for example
-// because its disk has failed. No data is lost: the log has everything.
-func (n *Node) Close() error {
+// Close calls Shutdown with the whole Config.DrainTimeout.
+func (n *Node) Close() error { return n.Shutdown(context.Background()) }
+
+// Shutdown lets running attempts finish until Config.DrainTimeout has passed or patience ends. Then it closes the parts in
+// reverse order. It abandons a part that hangs, for example because its disk has failed. No data is lost: the log has everything.
+func (n *Node) Shutdown(patience context.Context) error {
+	faults := []error{n.drain(patience)}
 	ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
 	defer cancel()
 	last, stop := context.WithTimeout(context.Background(), closeWithin+closeGrace)
 	defer stop()
-	faults := []error{within(last, n.drain)}
 	for i := len(n.closers) - 1; i >= 0; i-- {
 		c := n.closers[i]
 		err := within(last, func() error { return c.close(ctx) })
@@ -323,7 +323,7 @@ func (n *Node) openNet(context.Context) (err error) {
 		role = peer.RoleWorker
 	}
 	n.net, err = peer.Listen(peer.Config{
-		Network: n.parts.Network, Secrets: secrets, Role: role, TimeoutFactor: n.parts.TimeoutFactor,
+		Network: n.parts.Network, Secrets: secrets, Role: role, TimeoutFactor: n.cfg.TimeoutFactor,
 		Addr: n.cfg.RaftAddr, Advertise: n.cfg.AdvertiseRaft, NodeID: n.folder.NodeID(), Log: n.log, Cluster: n.folder.Cluster,
 		TLS: peer.Files{Cert: n.cfg.TLSCert, Key: n.cfg.TLSKey, CA: n.cfg.TLSCA},
 	})

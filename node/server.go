@@ -92,7 +92,7 @@ func (n *Node) loaded(index uint64, m *state.Machine) {
 // observers returns the parts of the node that receive the effects of log entries.
 func (n *Node) observers() []*replica.Observer {
 	return []*replica.Observer{
-		{Name: "metrics", Applied: func(_ uint64, e *state.Effects) { n.count(e.Transitions) }},
+		{Name: "metrics", Applied: func(_ uint64, e *state.Effects) { n.count(e) }},
 		{
 			Name:    "events",
 			Applied: func(index uint64, e *state.Effects) { n.journal.Append(index, n.replica.Time(), e.Transitions) },
@@ -123,7 +123,7 @@ func (n *Node) openCluster(context.Context) (err error) {
 		Folder: n.folder, RaftAddr: n.cfg.AdvertiseRaft, HTTPAddr: n.cfg.httpAddr(), Role: n.cfg.Role, Program: n.cfg.Release,
 		Join: n.cfg.Join, BootstrapExpect: n.cfg.BootstrapExpect, Resolve: n.resolve, Explain: n.explain,
 		Usage: func() cluster.Usage { return machine.Usage(n.disk.Space(), n.server.Memory.Heap()) }, ClockJumped: n.leader.ClockChanged,
-		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes, TimeoutFactor: n.parts.TimeoutFactor,
+		Clocks: n.parts.Clocks, WriteFault: n.parts.WriteFault, LogSizes: n.parts.LogSizes, TimeoutFactor: n.cfg.TimeoutFactor,
 		CatchUp: func(ctx context.Context) {
 			n.keys.CatchUp(ctx, n.otherServers)
 			n.server.FetchMissingBlobs(ctx)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,7 +57,8 @@ func (n *Node) openWorker(ctx context.Context) error {
 		waiting = h.Waiting
 	}
 	w := worker.New(worker.Config{
-		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), Queues: n.cfg.Queues, Namespaces: namespaces,
+		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), LockID: cmp.Or(n.parts.LockID, n.folder.LockID()),
+		Queues: n.cfg.Queues, Namespaces: namespaces,
 		Labels: append(labels, n.cfg.Labels...), Concurrency: n.cfg.concurrency(), MaxConcurrency: limit, Leader: leader, Host: n.host,
 		Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, HostCalls: n.hostCalls, Streams: n.hostCalls,
 		Files: blobs.Values{Store: n.blobs}, MaxFiles: n.cfg.MaxFiles,
@@ -70,13 +72,10 @@ func (n *Node) openWorker(ctx context.Context) error {
 			n.fail(err)
 		}
 	})
-	n.drains = append(n.drains, func(ctx context.Context) error {
+	n.drainWorker = func(ctx context.Context) {
 		defer func() { cancel(); <-done }()
-		if w.Drain(ctx) != nil {
-			n.log.Warn("attempts have not finished in time, and count as lost", "limit", drainWithin)
-		}
-		return nil
-	})
+		_ = w.Drain(ctx) // the worker logs the attempts that it had to kill, and the cluster repeats them
+	}
 	return nil
 }
 

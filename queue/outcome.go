@@ -96,6 +96,10 @@ type Error struct {
 	After int64 `json:"-"`
 	// Restart allows a retry even if the call has waited or committed, so that it repeats finished work.
 	Restart bool `json:"-"`
+	// Loss is set if the worker has ended the attempt for a cause that Type does not name. See LossOf.
+	Loss Loss `json:"-"`
+	// NoSideEffects reports that a lost attempt is known to have affected nothing outside its sandbox.
+	NoSideEffects bool `json:"-"`
 }
 
 // FinishDecoding puts the reason into the words of this program.
@@ -149,8 +153,8 @@ func (e *Error) IsFromOutside() bool { return fromOutside[e.Type] && !e.Postpone
 // Postpones reports whether a worker could not continue a function from its record. The next attempt then uses up no retry.
 func (e *Error) Postpones() bool { return e.Type == ErrUnavailable && e.After > 0 }
 
-// IsLoss reports whether a node or a sandbox was lost with the attempt. That costs a delivery, not a retry.
-func (e *Error) IsLoss() bool { return e.Type == ErrCrashed || e.Type == ErrWorkerLost }
+// IsLoss reports whether the attempt was lost rather than failed. Repeating it uses up no retry.
+func (e *Error) IsLoss() bool { return e.Loss != 0 || e.Type == ErrCrashed || e.Type == ErrWorkerLost }
 
 // ExitTempFail is EX_TEMPFAIL, the exit code with which a command asks for a
 // retry.

@@ -18,8 +18,8 @@ type AttemptEnd struct {
 	Durable bool
 	// Outages counts the attempts since the last wait or commit that have ended with ErrOutage.
 	Outages uint32
-	// AckEarly reports that the task may run at most once.
-	AckEarly bool
+	// AtMostOnce is the result of Spec.AtMostOnce.
+	AtMostOnce bool
 	// NeedsDecision reports that the leader must evaluate a result before the task can end.
 	NeedsDecision bool
 
@@ -52,7 +52,7 @@ const (
 
 	// These discard the attempt. A durable function continues from its last wait or commit.
 
-	ActionRedeliver Action = "redeliver" // at once, at the cost of a delivery
+	ActionRedeliver Action = "redeliver" // at once; see Repeat.CostsDelivery
 	ActionPostpone  Action = "postpone"  // after a delay, at no cost
 	ActionRollBack  Action = "roll_back" // after a conflict in the key-value state, at the cost of a retry
 )
@@ -91,7 +91,7 @@ func (e *AttemptEnd) interrupted() bool {
 
 // lost reports whether the attempt counts as if its worker had been lost.
 func (e *AttemptEnd) lost() bool {
-	return e.Error != nil && (e.Error.IsLoss() || e.Error.Type == ErrOutage && e.AckEarly)
+	return e.Error != nil && (e.Error.IsLoss() || e.Error.Type == ErrOutage && e.AtMostOnce)
 }
 
 // afterCancellation lets the current call of a cancelled task run to its end, but allows no new call.

@@ -43,7 +43,7 @@ func TestVerdict_followsFromTheFacts(t *testing.T) {
 		{"lost sandbox", AttemptEnd{Error: &Error{Type: ErrCrashed}, Retry: once}, ActionRedeliver},
 		{"lost worker", AttemptEnd{Error: &Error{Type: ErrWorkerLost}}, ActionRedeliver},
 		{"lost database", AttemptEnd{Error: &Error{Type: ErrOutage}}, ActionPostpone},
-		{"lost database with early ack", AttemptEnd{Error: &Error{Type: ErrOutage}, AckEarly: true}, ActionRedeliver},
+		{"lost database with early ack", AttemptEnd{Error: &Error{Type: ErrOutage}, AtMostOnce: true}, ActionRedeliver},
 		{"database lost for too long", AttemptEnd{Error: &Error{Type: ErrOutage}, Outages: OutageBackoff().Max}, ActionFail},
 
 		{"killed by a stop", AttemptEnd{Error: killed, Terminated: true}, ActionRequeue},

@@ -71,6 +71,8 @@ type View struct {
 	// Progress is the last progress report of the current attempt, one JSON
 	// text. Only nodes that observe the attempt have it.
 	Progress []byte `codec:"-"`
+	// Repeats is nil unless the task was queued again after a lost attempt.
+	Repeats *Repeats
 }
 
 // CallID returns the id to which the task's records belong.
@@ -193,6 +195,8 @@ type WorkerView struct {
 	Session           Fence
 	Worker            string
 	Incarnation       uint64
+	LockID            string // see workerproto.Hello
+	Timeout           int64  // nanoseconds of silence after which the session ends
 	Queues, Labels    []string
 	Namespaces        []string // namespaces that it serves; empty: all
 	Running, Prefetch uint32

@@ -22,7 +22,7 @@ start_missing() {
 		role=(--bootstrap-expect 3 --secrets-key-file "$dir/secrets.key")
 		if [ "$name" = w1 ]; then role=(--role worker); fi
 		set -m # its own process group, so that Ctrl-C reaches only this script
-		bin/windrowd --node-id "$name" --data-dir "$dir/$name" --join "$servers" "${role[@]}" \
+		bin/windrowd --node-id "$name" --data-dir "$dir/$name" --join "$servers" "${role[@]}" --drain-timeout 1s \
 			--http-addr "127.0.0.1:$((port + i))" --raft-addr "127.0.0.1:$((port + 10 + i))" </dev/null >>"$dir/$name.log" 2>&1 &
 		set +m
 		pids[i]=$!

@@ -44,7 +44,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Codes: []string{wire.CodeModuleNotFound, wire.CodeInvalidModule, wire.CodeConflict, wire.CodeQuota}},
 		{Method: "POST", Path: "/v1/modules/:name/stop", Do: h.stopModule, Tag: "modules", Needs: auth.Operate, Summary: "Stop a module",
 			About: "Stops its running attempts and starts no new ones. New calls of the module are refused. " +
-				"Waiting and stopped tasks are kept, except stopped tasks with ack early.",
+				"Waiting and stopped tasks are kept, except stopped tasks that run at most once.",
 			Traits: endpoint.Reads | endpoint.Writes | endpoint.Namespaced, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "The stopped module.", endpoint.Of[wire.Module]()), Codes: []string{wire.CodeModuleNotFound, wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/modules/:name/resume", Do: h.resumeModule, Tag: "modules", Needs: auth.Operate, Summary: "Resume a stopped module",

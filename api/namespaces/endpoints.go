@@ -28,7 +28,7 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Replies: endpoint.Replies(204, "Deleted.", nil), Codes: []string{wire.CodeNotFound}},
 		{Method: "POST", Path: "/v1/namespaces/:name/stop", Do: h.stopNamespace, Tag: "namespaces", Needs: auth.Manage, Summary: "Stop a namespace",
 			About: "Stops its running attempts and starts no new ones. New work is refused. Waiting and stopped tasks are kept, " +
-				"except stopped tasks with ack early. With revoke, all tasks are revoked and all runs cancelled: if more is true, repeat the request.",
+				"except stopped tasks that run at most once. With revoke, all tasks are revoked and all runs cancelled: if more is true, repeat the request.",
 			Traits: endpoint.Writes, Body: endpoint.Of[wire.NamespaceStop]().AsOptional(),
 			Replies: endpoint.Replies(200, "The stopped namespace.", endpoint.Of[wire.Namespace]()), Codes: []string{wire.CodeConflict}},
 		{Method: "POST", Path: "/v1/namespaces/:name/resume", Do: h.resumeNamespace, Tag: "namespaces", Needs: auth.Manage, Summary: "Resume a stopped namespace",

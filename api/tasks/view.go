@@ -53,6 +53,9 @@ func AppendView(b []byte, v *queue.View) []byte {
 	b = strconv.AppendUint(b, uint64(v.Attempt), 10)
 	b = append(b, `,"delivery":`...)
 	b = strconv.AppendUint(b, uint64(v.Delivery), 10)
+	if v.Repeats != nil {
+		b = appendRepeats(b, v.Repeats)
+	}
 	if v.Resumes > 0 {
 		b = append(b, `,"resumes":`...)
 		b = strconv.AppendUint(b, uint64(v.Resumes), 10)
@@ -103,6 +106,20 @@ func AppendView(b []byte, v *queue.View) []byte {
 		b = append(b, '}')
 	}
 	return appendOptions(b, v)
+}
+
+func appendRepeats(b []byte, repeats *queue.Repeats) []byte {
+	b = fmt.Appendf(b, `,"repeat_count":%d,"repeats":[`, repeats.Count)
+	for i, r := range repeats.Recent {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = fmt.Appendf(b, `{"cause":%q,"attempt":%d`, r.Cause, r.Attempt)
+		b = endpoint.AppendString(append(b, `,"worker":`...), r.Worker)
+		b = endpoint.AppendTime(append(b, `,"at":`...), r.At)
+		b = fmt.Appendf(b, `,"started":%t}`, r.Started)
+	}
+	return append(b, ']')
 }
 
 // clientIDOf returns the id that the client chose, or nothing.

@@ -2,8 +2,8 @@ package command
 
 import "github.com/windrow-dev/windrow/queue"
 
-// OpenSession opens a worker's session and immediately ends its older ones. The
-// id of the session is its place in the log.
+// OpenSession opens a worker's session and immediately ends its older one. It is refused
+// if that has another LockID. The id of the session is its place in the log.
 type OpenSession struct {
 	Worker      string   // stable name of the worker: its node id
 	Incarnation uint64   // new for each start of the worker's process
@@ -13,6 +13,8 @@ type OpenSession struct {
 	Begun []queue.Fence
 	// Namespaces lists the namespaces that the worker serves; empty means all.
 	Namespaces []string
+	LockID     string // see workerproto.Hello
+	Timeout    int64  // nanoseconds of silence after which any leader may end the session
 }
 
 // ReasonLeft is the Reason of EndSession for a worker that has stopped as planned.
@@ -21,7 +23,7 @@ const ReasonLeft = "the worker has left"
 // EndSession releases all assignments of a lost or leaving worker.
 type EndSession struct {
 	Session queue.Fence
-	Begun   []queue.Fence // assignments whose attempts have started; all others count as not started
+	Begun   []queue.Fence // attempts that are known to have started; the list is complete only with ReasonLeft
 	Reason  string
 }
 

@@ -1,6 +1,7 @@
 package folder
 
 import (
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -21,8 +22,9 @@ import (
 // Folder is a node's data directory. It contains the node's identity, and this
 // process holds its lock.
 type Folder struct {
-	dir  string
-	lock *os.File
+	dir    string
+	lock   *os.File
+	lockID string
 
 	mu sync.Mutex
 	id identity
@@ -75,7 +77,7 @@ func Open(dir, nodeID string) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Folder{dir: dir, lock: lock}
+	f := &Folder{dir: dir, lock: lock, lockID: cmp.Or(identifyLock(lock), randomHex(16))}
 	if err := f.identify(nodeID); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
@@ -195,6 +197,11 @@ func (f *Folder) NodeID() string {
 	defer f.mu.Unlock()
 	return f.id.NodeID
 }
+
+// LockID identifies the lock that this process holds: one file during one boot of one machine. Two running processes
+// never have the same id, so it proves that an earlier process with this id has ended. A copy of the folder
+// has another id. If the system cannot identify the lock, the id is random, and proves nothing.
+func (f *Folder) LockID() string { return f.lockID }
 
 // Cluster returns the id of the node's cluster, or zero if it has none.
 func (f *Folder) Cluster() peer.ClusterID {

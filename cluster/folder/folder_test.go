@@ -141,3 +141,24 @@ func TestOpen_leavesDataOfDevelopmentBuildsUntouched(t *testing.T) {
 		t.Errorf("the directory now contains %v", entries)
 	}
 }
+
+func TestLockID_survivesARestartButNotACopy(t *testing.T) {
+	lockID := func(dir string) string {
+		f, err := Open(dir, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := f.Close(); err != nil {
+			t.Fatal(err)
+		}
+		return f.LockID()
+	}
+	dir, clone := t.TempDir(), t.TempDir()
+	first := lockID(dir)
+	if err := os.CopyFS(clone, os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+	if again, copied := lockID(dir), lockID(clone); again != first || copied == first {
+		t.Errorf("the id is %s, then %s, and %s in a copy", first, again, copied)
+	}
+}

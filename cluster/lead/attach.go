@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,19 +21,27 @@ func (t *term) attach(ctx context.Context, h *workerproto.Hello) (*conn, error) 
 	}
 	defer t.giveTurn(h.Worker)
 	v, open := t.openOf(h.Worker)
+	if open && h.LockID != v.LockID {
+		return nil, workerproto.ErrIDInUse
+	}
 	if open && h.Incarnation < v.Incarnation { // the network has delayed this hello, and the newer session may be running tasks
 		return nil, workerproto.ErrBusy
 	}
 	set := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 	if !open || v.Incarnation != h.Incarnation || !slices.Equal(set(v.Namespaces), set(h.Namespaces)) { // its certificate may allow fewer now
-		id, err := t.open(ctx, h, v.Session)
+		timeout := int64(cmp.Or(t.cfg.WorkerTimeout, workerproto.DefaultTimeout))
+		id, err := t.open(ctx, h, v.Session, timeout)
 		if err != nil {
 			return nil, fmt.Errorf("open a worker session: %w", err)
 		}
-		v = queue.WorkerView{Session: id, Worker: h.Worker, Incarnation: h.Incarnation}
+		v = queue.WorkerView{Session: id, Worker: h.Worker, Timeout: timeout}
 	}
-	c := newConn(t, workerproto.HelloReply{Session: v.Session, Resumed: v.Session == h.Session})
+	c := newConn(t, workerproto.HelloReply{Session: v.Session, Resumed: v.Session == h.Session, Timeout: time.Duration(v.Timeout)})
 	if err := t.tie(c, v, h); err != nil {
+		return nil, err
+	}
+	if err := t.confirm(ctx); err != nil {
+		c.end(err)
 		return nil, err
 	}
 	// From here on, the connection receives new assignments. The state machine lists the
@@ -49,6 +58,18 @@ func (t *term) attach(ctx context.Context, h *workerproto.Hello) (*conn, error) 
 	}
 	c.fill(out, kills, h.Held)
 	return c, nil
+}
+
+// confirm must precede each reply that renews a worker's lease. A deposed leader can take long to notice it, and the
+// lease would then outlast the timeout that its successor has already started.
+func (t *term) confirm(ctx context.Context) error {
+	if t.cfg.Confirm == nil {
+		return nil
+	}
+	if err := t.cfg.Confirm(ctx); err != nil {
+		return fmt.Errorf("confirm the leadership: %w", err)
+	}
+	return nil
 }
 
 // takeTurn admits one attachment of a worker at a time, so that a reconnecting worker
@@ -81,21 +102,16 @@ func (t *term) openOf(worker string) (queue.WorkerView, bool) {
 
 // open opens a session. It ends the worker's older session, and reports which attempts
 // had begun in it.
-func (t *term) open(ctx context.Context, h *workerproto.Hello, older queue.Fence) (queue.Fence, error) {
-	c := &command.OpenSession{Worker: h.Worker, Incarnation: h.Incarnation, Queues: h.Queues, Labels: h.Labels, Namespaces: h.Namespaces}
-	for _, x := range h.Held {
-		if x.Begun {
-			c.Begun = append(c.Begun, x.Fence)
-		}
+func (t *term) open(ctx context.Context, h *workerproto.Hello, older queue.Fence, timeout int64) (queue.Fence, error) {
+	c := &command.OpenSession{
+		Worker: h.Worker, Incarnation: h.Incarnation, LockID: h.LockID, Timeout: timeout,
+		Queues: h.Queues, Labels: h.Labels, Namespaces: h.Namespaces,
 	}
 	var begun []workerproto.Begun
 	t.mu.Lock()
 	if s := t.sessions[older]; s != nil {
 		begun = s.begun
-		c.Begun = append(c.Begun, s.begunFences()...)
-		if s.conn != nil && time.Since(s.heard) < silentAfter {
-			t.log.Warn("two processes use the same worker name, or a worker restarted within one second", "worker", h.Worker, "older", older.String())
-		}
+		c.Begun = s.begunFences()
 	}
 	t.mu.Unlock()
 	record := t.cfg.Traces.Lost(h.Worker, begun)
@@ -167,12 +183,10 @@ func (c *conn) fill(out []state.Assigned, kills []state.Kill, held []workerproto
 	c.signal()
 }
 
-// Time limits of a session. A worker sends a heartbeat every 500 ms. It stops its
-// sandboxes four seconds after it sent the last acknowledged one, which is at least a
-// second before endAfter.
+// Time limits of a session, beside its own timeout. A worker sends a heartbeat every 500 ms.
 const (
-	silentAfter = time.Second     // of silence, or without an acknowledgement
-	endAfter    = 5 * time.Second // of silence
+	silentAfter    = time.Second     // of silence, or without an acknowledgement
+	reconnectAfter = 5 * time.Second // without the acknowledgement of a push
 	// retryAfter is the pause before the end of a session, or its mark as silent, is
 	// proposed again.
 	retryAfter = 100 * time.Millisecond
@@ -180,12 +194,12 @@ const (
 
 // session is the leader's state of an open worker session. The term's mutex protects it.
 type session struct {
-	id          queue.Fence
-	worker      string
-	incarnation uint64
-	conn        *conn // nil while the worker is not connected
-	heard       time.Time
-	begun       []workerproto.Begun
+	id      queue.Fence
+	worker  string
+	timeout time.Duration // of silence, after which it ends
+	conn    *conn         // nil while the worker is not connected
+	heard   time.Time
+	begun   []workerproto.Begun
 
 	silent  bool // gets no new assignments, as far as known
 	acting  bool // a change of the session is being proposed
@@ -194,7 +208,7 @@ type session struct {
 }
 
 func newSession(v queue.WorkerView, now time.Time) *session {
-	return &session{id: v.Session, worker: v.Worker, incarnation: v.Incarnation, silent: v.Silent, heard: now}
+	return &session{id: v.Session, worker: v.Worker, timeout: time.Duration(v.Timeout), silent: v.Silent, heard: now}
 }
 
 // detach ends the session's connection.

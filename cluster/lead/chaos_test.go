@@ -289,6 +289,12 @@ func runWithFaults(t *testing.T, seed uint64, streams bool) {
 	}
 	for n := range tasks {
 		v, _ := c.await(taskID(n))
+		see.mu.Lock()
+		starts := see.begun[v.ID]
+		see.mu.Unlock()
+		if starts > 1 && (v.Repeats == nil || starts > 1+int(v.Repeats.Count)) {
+			t.Errorf("task %d has started %d times, with the repeats %+v", n, starts, v.Repeats)
+		}
 		if v.State == queue.Failure && (!see.early[v.ID] || v.Error.Type != queue.ErrWorkerLost) {
 			t.Errorf("task %d failed: %+v", n, v.Error)
 		}

@@ -260,6 +260,7 @@ func (c *conn) assignment(a *state.Assigned) (out workerproto.Assignment, ok boo
 
 func assignmentOf(a *state.Assigned) workerproto.Assignment {
 	return workerproto.Assignment{Fence: a.Fence, ID: a.ID, Spec: a.Spec, Digest: a.Digest, SDK: a.SDK, Attempt: a.Attempt, Delivery: a.Delivery,
+		Repeated: a.Repeated, Evictions: a.Evictions,
 		Origin: workerproto.Origin{ClientID: a.Client, Root: nameOf(&a.Root), Parent: nameOf(&a.Parent), Retries: a.Retries}}
 }
 
@@ -292,15 +293,25 @@ func (c *conn) sent(seq uint64) {
 }
 
 // Heartbeat implements workerproto.Conn.
-func (c *conn) Heartbeat(_ context.Context, b workerproto.Heartbeat) error {
+func (c *conn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) error {
+	if err := c.recordHeartbeat(b); err != nil {
+		return err
+	}
+	return c.t.confirm(ctx)
+}
+
+func (c *conn) recordHeartbeat(b workerproto.Heartbeat) error {
 	t := c.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err := c.failure(); err != nil {
 		return err
 	}
-	c.heard(b.Seq)
 	s := c.session
+	if s.ending {
+		return workerproto.ErrEnded
+	}
+	c.heard(b.Seq)
 	s.heard = time.Now()
 	t.note(s, b.Begun)
 	if s.silent {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/lead/poison"
@@ -77,7 +78,7 @@ type Payloads interface {
 	FailedAttempt(task *queue.View, e *queue.Error) (json.RawMessage, error)
 }
 
-// Config holds what a leader works with. BlobSize, WaitIdle, Awaited, Services, Poison and Traces are optional.
+// Config holds what a leader works with. WorkerTimeout, Confirm, BlobSize, WaitIdle, Awaited, Services, Poison and Traces are optional.
 type Config struct {
 	Machine   Machine
 	Proposer  submit.Proposer
@@ -86,6 +87,10 @@ type Config struct {
 	Runs      Runs
 	Nodes     Nodes
 	Values    Values
+	// WorkerTimeout is the timeout of the sessions that this leader opens. Others keep their own.
+	WorkerTimeout time.Duration
+	// Confirm returns nil if no other node had become the leader before the call.
+	Confirm func(ctx context.Context) error
 	// Services creates the services of a term.
 	Services func(log *slog.Logger) []Service
 	// BlobSize returns the size of a blob that this node has.

@@ -82,6 +82,9 @@ type cluster struct {
 	t      testing.TB
 	commit time.Duration
 
+	workerTimeout time.Duration // of the next leader
+	cutOff        atomic.Bool   // no majority confirms the leader
+
 	mu      sync.Mutex // held while an entry is committed and applied
 	machine *state.Machine
 	records *records
@@ -99,7 +102,7 @@ type cluster struct {
 }
 
 func newCluster(t testing.TB) *cluster {
-	c := &cluster{t: t, records: &records{m: map[string][]byte{}}, commit: 300 * time.Microsecond}
+	c := &cluster{t: t, records: &records{m: map[string][]byte{}}, commit: 300 * time.Microsecond, workerTimeout: 5 * time.Second}
 	c.runs.records = c.records
 	c.machine = state.New(c.records)
 	if _, err := c.Propose(context.Background(), &command.PutDocument{Kind: command.KindModule, Namespace: "default", Name: "mod",
@@ -116,7 +119,7 @@ func now() int64 { return time.Now().UnixNano() }
 func (c *cluster) lead() *lead.Leader {
 	c.depose()
 	l := lead.New(lead.Config{Machine: olderMachine{c.machine, &c.behind}, Proposer: c, Payloads: c.records, Submitter: newSubmitter(c.t, c.machine),
-		Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t),
+		Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t), WorkerTimeout: c.workerTimeout, Confirm: c.confirm,
 		Services: func(log *slog.Logger) []lead.Service {
 			return []lead.Service{webhook.NewDispatcher(&webhook.Config{Outboxes: c, Sender: c.sender, Proposer: c, Now: now}, log)}
 		}})
@@ -130,6 +133,13 @@ func (c *cluster) lead() *lead.Leader {
 		_ = l.Run(ctx, 1)
 	}()
 	return l
+}
+
+func (c *cluster) confirm(context.Context) error {
+	if c.cutOff.Load() {
+		return errors.New("no majority")
+	}
+	return nil
 }
 
 func (c *cluster) depose() {

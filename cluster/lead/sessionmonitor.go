@@ -1,7 +1,6 @@
 package lead
 
 import (
-	"context"
 	"errors"
 	"time"
 
@@ -36,8 +35,9 @@ func (t *term) watch() {
 	}
 }
 
-// excuse restarts all time limits after this process was suspended, because the workers
-// may have sent heartbeats in the meantime. Waiting longer is always safe.
+// excuse extends all time limits after this process was suspended, because the workers may have sent
+// heartbeats in the meantime. Waiting longer is always safe. A worker that was silent before gains only
+// the lost time, or a leader that stalls often would never free its tasks.
 func (t *term) excuse(planned, now time.Time) {
 	if now.Sub(planned) < silentAfter/2 {
 		return
@@ -46,7 +46,10 @@ func (t *term) excuse(planned, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range t.sessions {
-		s.heard = now
+		s.heard = s.heard.Add(now.Sub(planned))
+		if !s.silent || s.heard.After(now) {
+			s.heard = now
+		}
 		if s.conn != nil {
 			s.conn.excuse(now)
 		}
@@ -82,11 +85,11 @@ func (t *term) checkSession(s *session, now time.Time) time.Time {
 	owes := s.silentSince()
 	// A session that was marked as silent stays so until its worker is connected.
 	silent := now.Sub(owes) >= silentAfter || s.silent && s.conn == nil
-	if s.conn != nil && now.Sub(owes) >= endAfter && now.Sub(s.heard) < endAfter {
+	if s.conn != nil && now.Sub(owes) >= reconnectAfter && now.Sub(s.heard) < reconnectAfter {
 		s.detach(workerproto.ErrSilent) // it sends heartbeats but receives nothing: make it reconnect
 		owes = s.heard
 	}
-	lost := now.Sub(s.heard) >= endAfter
+	lost := now.Sub(s.heard) >= s.timeout
 	switch {
 	case (lost || silent != s.silent) && now.Before(s.retryAt):
 		return s.retryAt
@@ -98,10 +101,11 @@ func (t *term) checkSession(s *session, now time.Time) time.Time {
 	case !silent:
 		return owes.Add(silentAfter)
 	}
-	if d := owes.Add(endAfter); d.After(now) {
+	end := s.heard.Add(s.timeout)
+	if d := owes.Add(reconnectAfter); d.After(now) && d.Before(end) {
 		return d
 	}
-	return s.heard.Add(endAfter)
+	return end
 }
 
 // act proposes a change of a session. The caller holds the mutex.
@@ -112,10 +116,8 @@ func (t *term) act(s *session, c command.Command) {
 		begun = s.begun
 	}
 	t.work.Go(func() {
-		ctx, cancel := context.WithTimeout(t.ctx, endAfter)
-		defer cancel()
 		record := t.cfg.Traces.Lost(s.worker, begun)
-		_, err := t.propose(ctx, c)
+		_, err := t.propose(t.ctx, c) // no time limit: the worker must not return while its end can still be committed
 		if err == nil {
 			record()
 		}

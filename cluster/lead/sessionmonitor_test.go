@@ -16,9 +16,9 @@ import (
 // After this process was suspended, the silence of workers is measured from the
 // start again.
 func TestStandstill(t *testing.T) {
-	tm := newTerm(context.Background(), &Config{Logger: slog.New(slog.DiscardHandler)}, 1)
+	tm := newTerm(context.Background(), &Config{Machine: state.New(nil), Logger: slog.New(slog.DiscardHandler)}, 1)
 	began := time.Now()
-	s := newSession(queue.WorkerView{Worker: "w"}, began)
+	s := newSession(queue.WorkerView{Worker: "w", Timeout: int64(5 * time.Second)}, began)
 	s.conn = newConn(tm, workerproto.HelloReply{})
 	s.conn.sent(1)
 	tm.sessions[s.id] = s
@@ -44,12 +44,12 @@ func (noProposals) Propose(context.Context, ...command.Command) ([]command.Resul
 func TestEndThatFailed(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	tm := newTerm(ctx, &Config{Logger: slog.New(slog.DiscardHandler), Proposer: noProposals{}}, 1)
+	tm := newTerm(ctx, &Config{Machine: state.New(nil), Logger: slog.New(slog.DiscardHandler), Proposer: noProposals{}}, 1)
 	began := time.Now()
 	v := queue.WorkerView{Worker: "w", Session: queue.Fence{Index: 1}}
 	s := newSession(v, began)
 	tm.sessions[s.id] = s
-	tm.checkSessions(began.Add(endAfter))
+	tm.checkSessions(began.Add(s.timeout))
 	tm.work.Wait()
 	if err := tm.tie(newConn(tm, workerproto.HelloReply{}), v, &workerproto.Hello{}); err != nil {
 		t.Errorf("the worker that is back: %v", err)
@@ -70,5 +70,16 @@ func TestAssignmentIsPushedOnce(t *testing.T) {
 	c.assign(&state.Assigned{Fence: queue.Fence{Index: 6}})
 	if taken, _ := c.takeAssigned(); len(taken) != 1 || taken[0].Fence.Index != 6 {
 		t.Errorf("pushed %+v", taken)
+	}
+}
+
+func TestStandstill_silentWorkerGainsOnlyTheLostTime(t *testing.T) {
+	tm := newTerm(t.Context(), &Config{Machine: state.New(nil), Logger: slog.New(slog.DiscardHandler)}, 1)
+	began := time.Now()
+	s := newSession(queue.WorkerView{Silent: true}, began)
+	tm.sessions[s.id] = s
+	tm.excuse(began.Add(20*time.Second), began.Add(21*time.Second))
+	if gained := s.heard.Sub(began); gained != time.Second {
+		t.Errorf("it has gained %s", gained)
 	}
 }

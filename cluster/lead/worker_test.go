@@ -148,7 +148,7 @@ func TestDrainPastItsGrace(t *testing.T) {
 		if took := time.Since(start); took > 2100*time.Millisecond {
 			t.Errorf("the drain took %s", took)
 		}
-		if v, _ := c.machine.Task(long); v.State != queue.Pending || v.Delivery != 1 {
+		if v, _ := c.machine.Task(long); v.State != queue.Pending || v.Delivery != 0 || v.Repeats.Recent[0].Cause != queue.LossShutdown {
 			t.Errorf("the killed task is %s after %d deliveries", v.State, v.Delivery)
 		}
 	})
@@ -289,8 +289,7 @@ func (c *muffledConn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) er
 }
 
 // A worker without an answer stops its sandboxes before the leader assigns its
-// tasks to others. Later it reports the attempts that had ended, and opens
-// another session.
+// tasks to others. Later it reports them as lost.
 func TestFencing(t *testing.T) {
 	rigged(t, func(t *testing.T, c *cluster) {
 		m := &muffled{Connector: c}
@@ -322,8 +321,7 @@ func TestFencing(t *testing.T) {
 	})
 }
 
-// A worker whose session has ended reports finished attempts before it opens
-// another session.
+// A worker whose lease has expired still reports the attempts that had finished.
 func TestFencedWorkerReportsWhatHadEnded(t *testing.T) {
 	rigged(t, func(t *testing.T, c *cluster) {
 		m := &muffled{Connector: c}

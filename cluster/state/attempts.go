@@ -57,18 +57,20 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	verdict := end.Verdict()
 	as.sessions.unassign(t)
 	if verdict == queue.ActionRequeue {
-		as.sessions.requeueStopped(t, o, worker)
+		as.sessions.requeueStopped(t, o, worker, true)
 		return
 	}
 	if verdict == queue.ActionRedeliver {
-		undeliverable := t.losses()+1 >= t.spec.MaxDeliveries && !t.stopped()
-		if t.spec.AckEarly || end.Revoked || undeliverable { // no other attempt will take its number
+		loss := as.sessions.describeLoss(t, worker, true, o)
+		if end.Revoked || !t.mayRepeat(loss, o.Error) { // no other attempt will take its number
 			as.saveAttempt(t.id, t.ended()+1, worker, o)
 			as.attachBlobs(t, r.Blobs)
 			as.children.start(t, r, false)
 		}
-		o.Error.Type = queue.ErrWorkerLost
-		as.sessions.releaseLostAssignment(t, worker, true, o)
+		if loss.Cause != queue.LossMemory {
+			o.Error.Type = queue.ErrWorkerLost
+		}
+		as.sessions.releaseLostAssignment(t, loss, o)
 		return
 	}
 
@@ -134,7 +136,7 @@ func (as *attempts) describeEnd(t *task, r *command.TaskResult) queue.AttemptEnd
 		Retry:           t.spec.Retry,
 		Retries:         t.retries,
 		Durable:         t.extra.isDurable(),
-		AckEarly:        t.spec.AckEarly,
+		AtMostOnce:      t.spec.AtMostOnce(),
 		Revoked:         t.flags&flagRevoked != 0,
 		Terminated:      t.flags&flagTerminate != 0,
 		Stopped:         as.sessions.mustStop(t.spec),

@@ -123,7 +123,6 @@ var uncovered = map[string]string{
 	"AppendAudit refused":     "it never is",
 	"Continue refused":        "it never is",
 	"DismissFailures refused": "it never is",
-	"OpenSession refused":     "it never is",
 	"Reencrypt refused":       "it never is",
 	"SetVersion refused":      "it never is",
 	"SizeBlobs refused":       "it never is",

@@ -14,7 +14,8 @@ const storySpace = "story"
 func (w *goldenWriter) tellStory() {
 	w.documents()
 	w.function()
-	s := w.do(&command.OpenSession{Worker: "teller"}).Results[0].Session
+	s := w.do(&command.OpenSession{Worker: "teller", LockID: "lock", Timeout: 30e9}).Results[0].Session
+	w.attempt(&command.OpenSession{Worker: "teller", LockID: "clone"})
 	w.do(&command.SetLimit{Session: s, Seq: 1, Running: 2})
 	w.ticks(s)
 	w.checkpoint(s)

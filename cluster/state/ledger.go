@@ -73,9 +73,10 @@ type Effects struct {
 	Opened       []queue.Fence
 	Closed       []queue.Fence
 	Transitions  []entry.Transition
-	Decide       bool // a task waits for a decision
-	Backfill     bool // a backfill was created or changed
-	Resumed      bool // the pause after a restore has ended
+	Repeats      []queue.Loss // the cause for each task that was queued again after a lost attempt
+	Decide       bool         // a task waits for a decision
+	Backfill     bool         // a backfill was created or changed
+	Resumed      bool         // the pause after a restore has ended
 	// Schedules lists the schedules that were created, changed or deleted.
 	Schedules []workflow.ScheduleName
 }
@@ -98,6 +99,9 @@ type Assigned struct {
 	Root, Parent Ancestor
 	// Files is nil unless the task's run shares files.
 	Files *queue.SharedFiles
+	// Repeated reports that an earlier assignment of this attempt may have started.
+	Repeated  bool
+	Evictions queue.Evictions
 }
 
 // Kill asks a worker to drop an attempt that has not started. If Terminate is

@@ -340,7 +340,7 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 			debounce: r.DebounceKey, since: live.Since, shadow: r.Shadow, client: r.Client,
 			blobs: live.Blobs, callBlobs: live.CallBlobs, stage: ld.taskTable.stages[live.Stage], retryOf: r.RetryOf, retriedAs: r.RetriedAs,
 			lastError: r.Error, worker: r.Worker, started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage,
-			begunBy: r.BegunBy, resumePoint: r.ResumePoint, takesOver: live.TakesOver,
+			begunBy: r.BegunBy, resumePoint: r.ResumePoint, takesOver: live.TakesOver, repeats: r.Repeats,
 			resumes: r.Resumes, deferral: live.Deferral.restore(), decision: live.Decision.restore(),
 		}
 	}
@@ -457,12 +457,12 @@ func (ld *loader) loadSession(b []byte) error {
 	}
 	s := &session{
 		id: record.ID, worker: record.Worker, incarnation: record.Incarnation, queues: record.Queues, labels: record.Labels,
-		seq: record.Seq, running: record.Running, prefetch: record.Prefetch, opened: record.Opened,
+		seq: record.Seq, running: record.Running, prefetch: record.Prefetch, opened: record.Opened, lockID: record.LockID, timeout: record.Timeout,
 	}
 	s.ID, s.Silent, s.Namespaces = record.ID, record.Silent, record.Namespaces
 	ld.sessions.grant(s)
 	if e := record.Ending; e != nil {
-		s.ending = &ending{s: s, begun: map[queue.Fence]bool{}, order: e.Order}
+		s.ending = &ending{s: s, begun: map[queue.Fence]bool{}, planned: e.Planned, order: e.Order}
 		for _, f := range e.Begun {
 			s.ending.begun[f] = true
 		}

@@ -192,6 +192,7 @@ func (rd *taskReader) Workers() []queue.WorkerView {
 		if s.ending == nil {
 			out = append(out, queue.WorkerView{Session: s.id, Worker: s.worker, Incarnation: s.incarnation, Queues: s.queues, Namespaces: s.Namespaces,
 				Labels: s.labels, Running: s.Running, Prefetch: s.Prefetch, Outstanding: s.Outstanding, Silent: s.Silent, OpenedAt: s.opened,
+				LockID: s.lockID, Timeout: s.timeout,
 				RequestedSlots: s.running, Limit: rd.sessions.workerSettings(s.worker).Concurrency, Drained: rd.sessions.workerSettings(s.worker).Paused})
 		}
 	}

@@ -80,20 +80,23 @@ type sessionRecord struct {
 	Silent                     bool
 	Opened                     int64
 	Ending                     *endingRecord
+	LockID                     string
+	Timeout                    int64
 }
 
 type endingRecord struct {
-	Order uint64
-	Begun []queue.Fence // sorted
+	Order   uint64
+	Begun   []queue.Fence // sorted
+	Planned bool
 }
 
 func (s *session) record() []byte {
 	record := sessionRecord{
 		ID: s.id, Worker: s.worker, Incarnation: s.incarnation, Queues: s.queues, Labels: s.labels, Namespaces: s.Namespaces,
-		Seq: s.seq, Running: s.running, Prefetch: s.prefetch, Silent: s.Silent, Opened: s.opened,
+		Seq: s.seq, Running: s.running, Prefetch: s.prefetch, Silent: s.Silent, Opened: s.opened, LockID: s.lockID, Timeout: s.timeout,
 	}
 	if s.ending != nil {
-		record.Ending = &endingRecord{Order: s.ending.order, Begun: sortedKeys(s.ending.begun, queue.Fence.Compare)}
+		record.Ending = &endingRecord{Order: s.ending.order, Begun: sortedKeys(s.ending.begun, queue.Fence.Compare), Planned: s.ending.planned}
 	}
 	return codec.Encode(&record)
 }

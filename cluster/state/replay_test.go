@@ -305,7 +305,7 @@ func (g *generator) stageCommand() command.Command {
 
 // endCommand ends a session. Some of its attempts have begun.
 func (g *generator) endCommand() command.Command {
-	c := &command.EndSession{Session: g.session()}
+	c := &command.EndSession{Session: g.session(), Reason: g.pick("reason", "", "", command.ReasonLeft)}
 	for _, h := range g.held {
 		if h.Session == c.Session && g.pick("begun", "no", "yes") == "yes" {
 			c.Begun = append(c.Begun, h.Fence)
@@ -335,6 +335,9 @@ func (g *generator) report() command.Command {
 		if g.pick("ok", "yes", "yes", "no") == "no" {
 			o = queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap, Message: string(g.data("error", "boom", queue.MaxError))}, Started: 3, Finished: 4,
 				Log: g.data("log", "x", queue.LogTail), LogLen: 1, Progress: g.data("progress", `{"done":1}`, queue.MaxProgress)}
+			if loss := g.pick("evicted", "no", "no", "no", "yes", "without side effects"); loss != "no" {
+				o.Error.Loss, o.Error.NoSideEffects = queue.LossMemory, loss != "yes"
+			}
 		}
 		switch g.pick("artifacts", "none", "none", "outputs", "stdout") {
 		case "outputs":

@@ -33,6 +33,8 @@ type session struct {
 	id          queue.Fence
 	worker      string
 	incarnation uint64
+	lockID      string
+	timeout     int64    // nanoseconds
 	queues      []string // sorted
 	labels      []string
 	seq         uint64 // of the last SetLimit
@@ -45,9 +47,10 @@ type session struct {
 
 // ending releases the assignments of an ended session, in steps.
 type ending struct {
-	s     *session
-	begun map[queue.Fence]bool
-	order uint64
+	s       *session
+	begun   map[queue.Fence]bool
+	planned bool // the worker has left, so begun is complete
+	order   uint64
 }
 
 func (e *ending) place() uint64 { return e.order }
@@ -55,11 +58,14 @@ func (e *ending) place() uint64 { return e.order }
 // openSession opens a session and closes the worker's older one.
 func (ss *sessions) openSession(c *command.OpenSession) command.Result {
 	if old := ss.byWorker[c.Worker]; old != nil {
+		if old.lockID != c.LockID {
+			return *command.Refuse(command.CodeConflict, "worker_id_in_use", c.Worker)
+		}
 		ss.close(old, c.Begun)
 	}
 	queues := slices.Clone(c.Queues)
 	slices.Sort(queues)
-	s := &session{id: ss.entry.Fence(), worker: c.Worker, incarnation: c.Incarnation,
+	s := &session{id: ss.entry.Fence(), worker: c.Worker, incarnation: c.Incarnation, lockID: c.LockID, timeout: c.Timeout,
 		queues: slices.Compact(queues), labels: c.Labels, opened: ss.entry.Now}
 	s.ID = s.id
 	s.Namespaces = slices.Compact(slices.Sorted(slices.Values(c.Namespaces)))
@@ -78,7 +84,8 @@ func (ss *sessions) endSession(c *command.EndSession) command.Result {
 		return *command.Refuse(command.CodeSession, "session_ended", c.Session)
 	}
 	ss.close(s, c.Begun)
-	if c.Reason != command.ReasonLeft {
+	s.ending.planned = c.Reason == command.ReasonLeft
+	if !s.ending.planned {
 		ss.lost.Add(&queue.WorkerView{Worker: s.worker, Queues: s.queues, Namespaces: s.Namespaces, Labels: s.labels, RequestedSlots: s.running, OpenedAt: s.opened})
 	}
 	return command.Result{}
@@ -110,7 +117,15 @@ func (ss *sessions) stepEnding(e *ending) bool {
 		t := e.s.head
 		begun := e.begun[t.assignment.fence]
 		ss.unassign(t)
-		ss.releaseLostAssignment(t, e.s.worker, begun, &queue.Outcome{Error: queue.NewError(queue.ErrWorkerLost, "worker_lost")})
+		if e.planned && !begun {
+			ss.releaseUnstarted(t)
+			continue
+		}
+		o := &queue.Outcome{Error: queue.NewError(queue.ErrWorkerLost, "worker_lost")}
+		if e.planned {
+			o.Error.Loss = queue.LossShutdown
+		}
+		ss.releaseLostAssignment(t, ss.describeLoss(t, e.s.worker, begun, o), o)
 	}
 	if e.s.head != nil {
 		return false
@@ -121,28 +136,57 @@ func (ss *sessions) stepEnding(e *ending) bool {
 	return true
 }
 
-// releaseLostAssignment decides about an unassigned task whose worker or sandbox was lost. Only an attempt
-// that is known to have begun counts as a delivery. A task with AckEarly fails
-// in any case, because it must run at most once.
-func (ss *sessions) releaseLostAssignment(t *task, worker string, begun bool, lost *queue.Outcome) {
+// describeLoss returns the record for the repeat of an attempt that was lost with the outcome o.
+func (ss *sessions) describeLoss(t *task, worker string, started bool, o *queue.Outcome) queue.Repeat {
+	return queue.Repeat{
+		Cause: queue.LossOf(o.Error), Attempt: t.ended() + 1, Worker: worker, At: ss.entry.Now,
+		Started: started, MemoryBytes: o.Usage.MemoryBytes,
+	}
+}
+
+// mayRepeat reports whether the task's options allow it to start again after a loss with the error e.
+func (t *task) mayRepeat(loss queue.Repeat, e *queue.Error) bool {
+	switch {
+	case t.spec.AtMostOnce() && (!e.NoSideEffects || t.stopped()):
+		return false
+	case t.stopped():
+		return true
+	case loss.Cause == queue.LossMemory:
+		return t.extra.repeatHistory().Evictions(loss.Attempt).Count < queue.MaxEvictions
+	}
+	return !loss.CostsDelivery() || t.losses()+1 < t.spec.MaxDeliveries
+}
+
+// releaseLostAssignment decides about an unassigned task whose attempt was lost, and may have started.
+func (ss *sessions) releaseLostAssignment(t *task, loss queue.Repeat, o *queue.Outcome) {
 	switch {
 	case t.flags&flagRevoked != 0, t.extra.abandoned():
-		ss.tasks.endCancelled(t, &queue.Outcome{}, worker)
+		ss.tasks.endCancelled(t, &queue.Outcome{}, loss.Worker)
 	case t.stopped():
-		ss.requeueStopped(t, &queue.Outcome{}, worker)
+		ss.requeueStopped(t, &queue.Outcome{}, loss.Worker, loss.Started)
+	case t.mayRepeat(loss, o.Error):
+		ss.repeat(t, loss)
 	case t.spec.AckEarly:
-		ss.tasks.end(t, queue.Failure, lost, worker)
-	case begun:
-		t.delivery++
-		if t.losses() >= t.spec.MaxDeliveries {
-			t.ensureExtra().worker = worker
-			ss.tasks.deadLetter(t, cloneError(lost.Error))
-			return
-		}
-		ss.tasks.requeue(t)
+		ss.tasks.end(t, queue.Failure, o, loss.Worker)
 	default:
-		ss.tasks.requeue(t)
+		if loss.Started {
+			t.delivery++
+		}
+		t.ensureExtra().worker = loss.Worker
+		ss.tasks.deadLetter(t, cloneError(o.Error))
 	}
+}
+
+// repeat returns a task to its queue although its attempt may have started. Nothing else does that,
+// so every second start of an attempt has a record.
+func (ss *sessions) repeat(t *task, r queue.Repeat) {
+	if r.CostsDelivery() {
+		t.delivery++
+	}
+	x := t.ensureExtra()
+	x.repeats = x.repeats.With(r)
+	ss.effects.Repeats = append(ss.effects.Repeats, r.Cause)
+	ss.tasks.requeue(t)
 }
 
 func (ss *sessions) markSessionSilent(c *command.MarkSessionSilent) command.Result {
@@ -354,14 +398,14 @@ func (ss *sessions) mustStop(s *spec) bool {
 func (t *task) stopped() bool { return t.flags&(flagRevoked|flagTerminate) == flagTerminate }
 
 // requeueStopped returns a task to its queue after its attempt was stopped. A task
-// with early ack may run at most once, so it is revoked instead.
-func (ss *sessions) requeueStopped(t *task, o *queue.Outcome, worker string) {
+// that may run at most once is revoked instead.
+func (ss *sessions) requeueStopped(t *task, o *queue.Outcome, worker string, started bool) {
 	t.flags &^= flagTerminate
-	if t.spec.AckEarly {
+	if t.spec.AtMostOnce() {
 		ss.tasks.end(t, queue.Revoked, &queue.Outcome{Error: queue.NewError(queue.ErrRevoked, "stopped_with_early_ack"), Usage: o.Usage, Started: o.Started}, worker)
 		return
 	}
-	ss.tasks.requeue(t)
+	ss.repeat(t, queue.Repeat{Cause: queue.LossStop, Attempt: t.ended() + 1, Worker: worker, At: ss.entry.Now, Started: started})
 }
 
 func (ss *sessions) assigned(t *task) Assigned {
@@ -372,6 +416,8 @@ func (ss *sessions) assigned(t *task) Assigned {
 	if t.extra.lastWait() != nil { // delivery can have wrapped
 		a.Delivery = a.Attempt + uint32(t.losses())
 	}
+	repeats := t.extra.repeatHistory()
+	a.Repeated, a.Evictions = repeats.EndsWith(a.Attempt), repeats.Evictions(a.Attempt)
 	a.Root, a.Parent = ss.originOf(t.ref())
 	if r := ss.runWithSharedFiles(t.ref()); r != nil {
 		a.Files = ss.blobs.Retained(r.id).Files()
@@ -456,14 +502,19 @@ func (ss *sessions) handBack(c *command.HandBack) command.Result {
 		}
 		ss.entry.Spend()
 		ss.unassign(t)
-		if t.flags&flagRevoked != 0 || t.extra.abandoned() {
-			ss.tasks.endCancelled(t, &queue.Outcome{}, "")
-			continue
-		}
-		if t.stopped() {
-			t.flags &^= flagTerminate // there is no attempt to stop
-		}
-		ss.tasks.requeue(t)
+		ss.releaseUnstarted(t)
 	}
 	return out
+}
+
+// releaseUnstarted returns an unassigned task to its queue. Its attempt is known not to have started.
+func (ss *sessions) releaseUnstarted(t *task) {
+	if t.flags&flagRevoked != 0 || t.extra.abandoned() {
+		ss.tasks.endCancelled(t, &queue.Outcome{}, "")
+		return
+	}
+	if t.stopped() {
+		t.flags &^= flagTerminate // there is no attempt to stop
+	}
+	ss.tasks.requeue(t)
 }

@@ -94,6 +94,14 @@ type extra struct {
 	since        int64            // time of the first call that it replaces
 	blocked      bool             // see countBlocked
 	takesOver    bool             // see command.Call.Resume
+	repeats      *queue.Repeats
+}
+
+func (x *extra) repeatHistory() *queue.Repeats {
+	if x == nil {
+		return nil
+	}
+	return x.repeats
 }
 
 // assignment links a task to a session.
@@ -128,7 +136,8 @@ func (t *task) ensureExtra() *extra {
 func (t *task) trim() {
 	x := t.extra
 	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil && x.cancellation == nil &&
-		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" && x.decision == nil {
+		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" &&
+		x.decision == nil && x.repeats == nil {
 		t.extra = nil
 	}
 }
@@ -185,6 +194,7 @@ func (t *task) view() queue.View {
 		v.Error, v.Worker, v.StartedAt = x.lastError, x.worker, x.started
 		v.FinishedAt, v.RemovedAt, v.Usage = x.finished, x.removedAt, x.usage
 		v.BegunBy, v.ResumePoint = x.begunBy, x.resumePoint
+		v.Repeats = x.repeats
 		v.Resumes, v.Durable = x.resumes, x.isDurable()
 		if a := x.decision; a != nil {
 			v.Decisions, v.Signal = a.decisions, a.signal

@@ -7,8 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
-	"syscall"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -73,9 +72,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
+// drainAfterFailure limits the drain of a node that has failed, so that its supervisor can soon restart it.
+const drainAfterFailure = 15 * time.Second
+
 func serve(ctx context.Context, cfg node.Config, log *slog.Logger) error {
-	// Without this, Go ends the program silently when nobody reads its output any more.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	ctx, patience := watchSignals(ctx)
 	if err := host.Protect(); err != nil {
 		log.Warn("other processes of the same user can trace this process", "err", err)
 	}
@@ -89,10 +90,15 @@ func serve(ctx context.Context, cfg node.Config, log *slog.Logger) error {
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		go reportReady(ctx, cfg, log)
 	}
-	if err = n.Wait(ctx); err == nil {
-		log.Info("shutting down: waiting for running attempts", "reason", context.Cause(ctx))
+	if err := n.Wait(ctx); err != nil {
+		short, cancel := context.WithTimeout(patience, drainAfterFailure)
+		defer cancel()
+		return errors.Join(err, n.Shutdown(short))
 	}
-	return errors.Join(err, n.Close())
+	log.Info("shutting down after running attempts have finished; send a second signal to stop at once",
+		"reason", context.Cause(ctx), "drain_timeout", cfg.DrainTimeout)
+	reportStopping(cfg, log)
+	return n.Shutdown(patience)
 }
 
 func logger(cfg node.Config, w io.Writer) *slog.Logger {

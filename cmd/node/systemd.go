@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -30,5 +31,14 @@ func reportReady(ctx context.Context, cfg node.Config, log *slog.Logger) {
 	}
 	if _, err := daemon.SdNotify(false, daemon.SdNotifyReady); err != nil {
 		log.Warn("systemd was not told that the node has started", "error", err)
+	}
+}
+
+// reportStopping asks systemd for the time to drain and close the node, even if that exceeds the unit's TimeoutStopSec.
+// Without systemd, it does nothing.
+func reportStopping(cfg node.Config, log *slog.Logger) {
+	state := fmt.Sprintf("%s\nEXTEND_TIMEOUT_USEC=%d", daemon.SdNotifyStopping, (cfg.DrainTimeout + time.Minute).Microseconds())
+	if _, err := daemon.SdNotify(false, state); err != nil {
+		log.Warn("systemd was not told that the node is stopping", "error", err)
 	}
 }

@@ -30,7 +30,7 @@ func main() {
 	bin := flag.String("bin", "bin", "folder with windrowd and wasm/")
 	examples := flag.String("examples", "examples/wasm", "folder with the examples' data")
 	flag.Parse()
-	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer cancel()
 	d := &demo{out: os.Stdout, bin: *bin, examples: *examples}
 	err := d.run(ctx)

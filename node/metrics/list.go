@@ -17,6 +17,8 @@ var (
 	moves    = Metric{"windrow_task_transitions_total", "Committed task transitions that this node has applied, by new state.", "counter", []string{"state"}}
 	failures = Metric{"windrow_task_failures_total",
 		"Task transitions with an error, by error type. Types that tasks choose have the value guest.", "counter", []string{"type"}}
+	repeats = Metric{"windrow_task_repeats_total",
+		"Tasks that were queued again after a lost attempt, by cause. Their side effects may happen twice.", "counter", []string{"cause"}}
 	requests = Metric{"windrow_http_requests_total", "HTTP responses, by route and status code.", "counter", []string{"method", "route", "code"}}
 	seconds  = Metric{"windrow_http_request_seconds",
 		"Time until the response started, by route. Includes the time spent waiting for results.", "histogram", []string{"method", "route"}}
@@ -67,7 +69,7 @@ var (
 )
 
 // List contains all metrics in the order of the documentation.
-var List = []Metric{moves, failures, requests, seconds, pending, scheduled, running, dead, oldest, quotaUsed, quotaLimit,
+var List = []Metric{moves, failures, repeats, requests, seconds, pending, scheduled, running, dead, oldest, quotaUsed, quotaLimit,
 	attempts, delivery, undelivered, spans, panics,
 	leader, term, committed, applied, durable, queued, workers, slots, taken, free, needed, isolated, differs, weak,
 heapUsed, heapLimit, missingKeys, backupsFail, certificateExpiry}

@@ -65,6 +65,7 @@ type Set struct {
 	source   Source
 	moves    *prometheus.CounterVec
 	failures *prometheus.CounterVec
+	repeats  *prometheus.CounterVec
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 	attempts *prometheus.CounterVec
@@ -81,6 +82,10 @@ func New(node func() NodeFigures, source Source) *Set {
 	s := &Set{registry: prometheus.NewRegistry(), node: node, source: source}
 	s.moves = prometheus.NewCounterVec(prometheus.CounterOpts{Name: moves.Name, Help: moves.Help}, moves.Labels)
 	s.failures = prometheus.NewCounterVec(prometheus.CounterOpts{Name: failures.Name, Help: failures.Help}, failures.Labels)
+	s.repeats = prometheus.NewCounterVec(prometheus.CounterOpts{Name: repeats.Name, Help: repeats.Help}, repeats.Labels)
+	for cause := queue.LossWorker; cause.String() != ""; cause++ {
+		s.repeats.WithLabelValues(cause.String()) // starts at 0, so that the first repeat is an increase
+	}
 	s.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Name: requests.Name, Help: requests.Help}, requests.Labels)
 	s.seconds = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: seconds.Name, Help: seconds.Help,
 		Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}}, seconds.Labels)
@@ -93,7 +98,7 @@ func New(node func() NodeFigures, source Source) *Set {
 		s.byState[st] = s.moves.WithLabelValues(st.String())
 	}
 	if source != nil {
-		s.registry.MustRegister(s.moves, s.failures, s.requests, s.seconds, s.attempts, s.delivery, s.panics)
+		s.registry.MustRegister(s.moves, s.failures, s.repeats, s.requests, s.seconds, s.attempts, s.delivery, s.panics)
 	}
 	s.registry.MustRegister(s.spans, s, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return s
@@ -110,6 +115,9 @@ func (s *Set) Moved(to queue.State, err string) {
 		s.failures.WithLabelValues(failureType(err)).Inc()
 	}
 }
+
+// Repeated counts a task that was queued again after a lost attempt.
+func (s *Set) Repeated(cause queue.Loss) { s.repeats.WithLabelValues(cause.String()).Inc() }
 
 // known lists the error types that are counted under their own names.
 var known = []string{

@@ -119,11 +119,16 @@ func (s *Servers) List() []Server {
 	return slices.Clone(s.known)
 }
 
+// refreshWithin limits the wait for one server, so that a silent one does not keep the worker from the others.
+const refreshWithin = 3 * time.Second
+
 // Refresh updates the list. If no server responds, the list stays the same.
 func (s *Servers) Refresh(ctx context.Context) error {
 	addrs, faults := s.addresses(ctx)
 	for _, addr := range addrs {
-		raw, err := s.cfg.Net.Call(ctx, addr, CallServers, nil)
+		limited, cancel := context.WithTimeout(ctx, refreshWithin)
+		raw, err := s.cfg.Net.Call(limited, addr, CallServers, nil)
+		cancel()
 		var answer ServerList
 		if err == nil {
 			err = json.Unmarshal(raw, &answer)

@@ -13,7 +13,7 @@ x-server: &server
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  stop_grace_period: 1m
+  stop_grace_period: 11m # a minute more than WINDROW_DRAIN_TIMEOUT, for which running tasks can finish
 
 x-options: &options
   WINDROW_RAFT_ADDR: 0.0.0.0:8090

@@ -3,6 +3,7 @@ package workerproto
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/windrow-dev/windrow/queue"
 )
@@ -21,13 +22,13 @@ type Conn interface {
 	HelloReply() HelloReply
 	// Recv waits for the next push.
 	Recv(ctx context.Context) (Push, error)
-	// Heartbeat returns once the leader has received it.
+	// Heartbeat returns once the leader has received it, and has confirmed that it still leads.
 	Heartbeat(ctx context.Context, b Heartbeat) error
 	// Report returns once the report is committed. After an error it may or may
 	// not be committed. Sending it again is safe.
 	Report(ctx context.Context, r *Report) (ReportReply, error)
-	// End ends the session. begun lists the attempts whose results will not be
-	// reported.
+	// End ends the session of a worker whose sandboxes have stopped. begun lists the attempts
+	// whose results will not be reported. No other assignment may have started.
 	End(ctx context.Context, begun []queue.Fence) error
 	Close()
 }
@@ -35,12 +36,15 @@ type Conn interface {
 // Hello is the first message of a worker.
 type Hello struct {
 	Worker string // permanent name: the node's id
-	// Incarnation increases with each session that the worker wants. A live session
-	// of the same incarnation is resumed. An older one is ended, and a newer one stays.
+	// Incarnation increases with each start of the worker's process. A live session of the
+	// same incarnation is resumed. An older one is ended, and a newer one stays.
 	Incarnation uint64
-	Queues      []string // empty: all
-	Labels      []string // "key=value", sorted
-	Namespaces  []string // empty: all
+	// LockID identifies a lock that the process holds for its whole life. If the worker's open session has the
+	// same one, no other process can still run its tasks. Otherwise the hello fails with ErrIDInUse.
+	LockID     string
+	Queues     []string // empty: all
+	Labels     []string // "key=value", sorted
+	Namespaces []string // empty: all
 	// Session is the session of the assignments in Held, or zero if there is
 	// none.
 	Session queue.Fence
@@ -65,7 +69,15 @@ type HelloReply struct {
 	// Concurrency is the limit of concurrent attempts that an operator has set
 	// for the worker. 0 means the number with which it was started.
 	Concurrency uint32
+	// Timeout is the silence after which a leader may end the session. It never changes.
+	Timeout time.Duration
 }
+
+// The default and the minimum for the timeout of a session.
+const (
+	DefaultTimeout = 30 * time.Second
+	MinTimeout     = 3 * time.Second
+)
 
 // Push sends assignments and orders to a worker. Seq increases by one on each
 // connection.
@@ -91,6 +103,9 @@ type Assignment struct {
 	// With a FaultType the attempt fails with that type. Without one the worker
 	// returns the assignment.
 	Fault, FaultType string
+	// Repeated reports that an earlier assignment of this attempt may have started.
+	Repeated  bool
+	Evictions queue.Evictions
 }
 
 // Origin says how a task came about. All fields are empty for most tasks.
@@ -175,5 +190,6 @@ var (
 	ErrReplaced  = errors.New("the worker has connected again")
 	ErrSilent    = errors.New("the worker does not acknowledge what it was sent")
 	ErrBusy      = errors.New("another connection of this worker is being opened")
+	ErrIDInUse   = errors.New("another process with this node id may still be running tasks")
 	ErrClosed    = errors.New("the connection is closed")
 )

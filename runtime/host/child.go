@@ -17,13 +17,14 @@ import (
 
 // job is an attempt inside the host. The loop owns it.
 type job struct {
-	a         *Attempt
-	done      func(Result)
-	describe  bool
-	extended  bool  // a has a longer record than the caller gave
-	since     int64 // time of submission
-	graceEnds int64 // time at which a cancelled job is killed, or 0
-	needs     int64 // memory to reserve after a lack of it has ended the job, in bytes
+	a           *Attempt
+	done        func(Result)
+	describe    bool
+	extended    bool   // a has a longer record than the caller gave
+	since       int64  // time of submission
+	graceEnds   int64  // time at which a cancelled job is killed, or 0
+	sideEffects bool   // it has made a host call that may have changed something outside the sandbox
+	killed      string // the error type of a call of Kill, after which it must not start again
 }
 
 // child is a child process that runs attempts. The loop owns all fields except
@@ -74,13 +75,12 @@ type child struct {
 	// streamRefusal is the message of the last refusal on one of those streams. Their goroutines set it.
 	streamRefusal atomic.Pointer[string]
 
-	dying  string // error type for the running attempt after a kill; empty while the child lives
-	reason string // explanation of the kill for people
-	blame  uint64 // number of the attempt that caused the kill; 0 means any
-	// preempted reports that the kill was to free memory, so that the running attempt starts again.
-	preempted bool
-	hostile   bool // the child broke the protocol, so all its messages are ignored
-	damaged   bool // the child reported that it cannot load its compiled code
+	dying   string // error type for the running attempt after a kill; empty while the child lives
+	reason  string // explanation of the kill for people
+	blame   uint64 // number of the attempt that caused the kill; 0 means any
+	evicted bool   // the kill was to free memory for other attempts
+	hostile bool   // the child broke the protocol, so all its messages are ignored
+	damaged bool   // the child reported that it cannot load its compiled code
 
 	out        []byte // frame that is being written
 	writes     bool   // the writer goroutine owns out

@@ -22,26 +22,29 @@ func (e exitEvent) apply(l *loop) {
 		l.h.log.Warn("a sandbox stopped unexpectedly", "module", m.Digest, "pid", c.Pid, "ready", c.ready, "reason", reason)
 	}
 	begun, at := c.page.Begun()
-	hit := false
+	hit := c.evicted
 	var back []*job
 	for i, j := range c.sent {
 		seq := c.first + uint64(i)
 		switch {
 		case j == nil:
-		case c.preempted:
-			hit, back = true, append(back, j)
-		case seq == cmp.Or(c.blame, begun):
+		case seq == cmp.Or(c.blame, begun), c.evicted && j.sideEffects:
 			hit = true
 			if seq == begun {
 				c.saveLog(j, seq)
 			}
 			r := l.killedResult(j, e.usage(seq), min(max(at, c.started), l.now), errType, reason)
+			if c.evicted {
+				c.describeEviction(j, &r.Outcome)
+			}
 			r.Outcome.Children = c.kept.of(seq, j.a, r.Outcome.Started)
 			if j.graceEnds != 0 && c.page.CleansUp(seq) {
 				r.Outcome.Interruption = queue.ErrRevoked
 			}
 			l.finish(j, r)
-		case seq <= begun && j.a.AtMostOnce:
+		case j.killed != "":
+			l.fail(j, true, j.killed, "the attempt was cancelled")
+		case j.sideEffects, seq <= begun && j.a.AtMostOnce: // only the cluster may repeat it
 			l.fail(j, true, errCrashed, "a sandbox was lost with the attempt's result")
 		default:
 			back = append(back, j)

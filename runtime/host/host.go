@@ -199,9 +199,13 @@ type Attempt struct {
 	MemoryLimit       int64
 	Output            string
 	MaxOutput, MaxLog int64
-	// AtMostOnce prevents a second run of the attempt. Other attempts run again
-	// if their child dies before it has sent their result, or if memory is short.
+	// AtMostOnce prevents a second run of the attempt. Other attempts run again if their child
+	// dies before it has sent their result, unless they may have had side effects.
 	AtMostOnce bool
+	// FailsIfLost reports that the task cannot start again after side effects, so the host evicts it last.
+	FailsIfLost bool
+	// Evictions describes earlier starts of this attempt on any node. The host reserves twice their memory.
+	Evictions queue.Evictions
 	// SharesFiles lets the attempt read and change the files of its run, with host calls.
 	SharesFiles bool
 	// UsesFiles lets it read the files of its call and offer its outputs, in the same way.

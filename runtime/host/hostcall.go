@@ -16,6 +16,10 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 		return false
 	}
 	c.asking = q.Seq
+	if c.evicted && !isReadOnly(q.Op) { // it may have been chosen because it had no side effects
+		return true
+	}
+	j.sideEffects = j.sideEffects || !isReadOnly(q.Op)
 	h := l.h
 	if q.Stream > 0 {
 		r := &streamRequest{h: h, c: c, call: q}
@@ -55,6 +59,16 @@ func (l *loop) handleHostCall(c *child, q *frame.HostCall) bool {
 		h.post(replyEvent{c: c, r: &frame.HostCallReply{Seq: q.Seq, Code: min(code, 0), Data: data}})
 	})
 	return true
+}
+
+// isReadOnly reports whether a host call changes nothing outside the sandbox, unless the attempt's result is accepted.
+func isReadOnly(op int32) bool {
+	switch op {
+	case abi.OpKept, abi.OpGet, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpRuns, abi.OpSteps,
+		abi.OpResult, abi.OpResolve, abi.OpShared, abi.OpShare, abi.OpOffer, frame.OpKeepChildren:
+		return true
+	}
+	return false
 }
 
 // replyEvent is the reply to a host call. If the call opens a stream, it contains both

@@ -296,6 +296,11 @@ func (e killEvent) apply(l *loop) {
 		message = "the worker lost its connection to a server during the attempt"
 	}
 	for _, c := range l.withdraw(e.match, func(j *job) { l.fail(j, false, e.errType, message) }) {
+		for _, j := range c.sent {
+			if j != nil && e.match(j.a) {
+				j.killed = e.errType
+			}
+		}
 		running, _ := c.page.Begun()
 		if c.at(running) == nil {
 			running = c.first // the child claims to skip recalled attempts, but owes this result
@@ -351,7 +356,7 @@ func (l *loop) withdraw(match func(*Attempt) bool, end func(*job)) (had []*child
 		had = append(had, c)
 		for i, j := range c.sent { // the end of a dying child would let these wait again
 			begun, _ := c.page.Begun()
-			if c.dying != "" && j != nil && match(j.a) && (c.preempted || c.first+uint64(i) > begun) {
+			if c.dying != "" && j != nil && match(j.a) && c.first+uint64(i) > begun {
 				c.sent[i], c.live = nil, c.live-1
 				end(j)
 			}

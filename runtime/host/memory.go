@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"slices"
 	"time"
+
+	"github.com/windrow-dev/windrow/queue"
 )
 
 // idleEach limits the memory of all idle children, in bytes for each unit of the concurrency.
@@ -124,7 +126,7 @@ func (l *loop) enforceMemory() {
 	var busy []*child
 	for _, c := range slices.Clone(l.children) {
 		switch {
-		case c.dying != "":
+		case c.dying != "", c.resident == 0: // ending it would free nothing
 		case len(c.sent) > 0:
 			busy = append(busy, c)
 		case c.ready && total > l.memory:
@@ -142,24 +144,52 @@ func (l *loop) enforceMemory() {
 			"raise the option memory, or the node's --memory")
 		return
 	}
-	i := slices.IndexFunc(busy, (*child).mayRunAgain)
-	if i < 0 || busy[0].resident > l.memory {
+	if busy[0].resident > l.memory {
 		l.kill(busy[0], errOutOfMemory, fmt.Sprintf("the node has %s for all sandboxes, which is not enough: start it with a larger --memory", size(l.memory)))
 		return
 	}
-	c := busy[i]
-	l.h.log.Warn("memory is short, so an attempt starts again later", "module", c.m.Name, "namespace", c.m.Namespace, "bytes", c.resident)
-	if j := c.at(c.began); j != nil { // twice as much each time, so that it cannot start again for ever
-		j.needs = min(2*(c.resident-c.loaded), j.a.memory())
-		c.m.peaks[j.a.Task] = j.needs
+	victim := slices.MinFunc(busy, func(a, b *child) int { return cmp.Compare(a.evictionCost(), b.evictionCost()) }) // the first is the largest
+	if j := victim.at(victim.began); j != nil {
+		l.h.log.Warn("evicted an attempt because memory is short", "task_id", j.a.ID.String(), "module", victim.m.Name, "namespace", victim.m.Namespace,
+			"bytes", victim.resident, "side_effects", j.sideEffects)
 	}
-	l.kill(c, errOutOfMemory, "the node ran out of sandbox memory")
-	c.preempted = true
+	l.kill(victim, errOutOfMemory, fmt.Sprintf("the node has %s for all sandboxes, which was not enough for its attempts together: "+
+		"start it with a larger --memory or a lower --concurrency", size(l.memory)))
+	victim.evicted = true
 }
 
-// mayRunAgain reports whether all attempts that a child has received can start a second time.
-func (c *child) mayRunAgain() bool {
-	return !slices.ContainsFunc(c.sent, func(j *job) bool { return j != nil && j.a.AtMostOnce })
+// evictionCost orders the candidates for an eviction by the harm that it does.
+type evictionCost int
+
+const (
+	losesWork evictionCost = iota
+	repeatsSideEffects
+	starvesTask // it was evicted so often that others must give way now
+	failsTask
+)
+
+// evictionCost returns the highest cost among the attempts that a child has received.
+func (c *child) evictionCost() evictionCost {
+	cost := losesWork
+	for _, j := range c.sent {
+		switch {
+		case j == nil:
+		case j.sideEffects && j.a.FailsIfLost, j.a.Evictions.Count >= queue.MaxEvictions:
+			return failsTask
+		case j.a.Evictions.Count >= queue.MaxEvictions/2:
+			cost = max(cost, starvesTask)
+		case j.sideEffects:
+			cost = max(cost, repeatsSideEffects)
+		}
+	}
+	return cost
+}
+
+// describeEviction adds what the cluster needs to decide about a repeat. The task's next attempts reserve more memory.
+func (c *child) describeEviction(j *job, o *queue.Outcome) {
+	o.Error.Loss, o.Error.NoSideEffects = queue.LossMemory, !j.sideEffects
+	o.Usage.MemoryBytes = min(max(o.Usage.MemoryBytes, c.resident-c.loaded), j.a.memory())
+	c.m.learnMemory(j.a.Task, min(2*o.Usage.MemoryBytes, j.a.memory()))
 }
 
 // overhead returns the memory of a child in addition to the linear memory of its
@@ -174,7 +204,7 @@ func (m *module) expected(j *job) int64 {
 	if !known && j.a.AtMostOnce {
 		peak = j.a.memory()
 	}
-	return max(peak, j.needs) + overhead(m.loaded)
+	return max(peak, min(2*j.a.Evictions.MemoryBytes, j.a.memory())) + overhead(m.loaded)
 }
 
 // learnMemory records what an attempt of a task has used, in bytes.

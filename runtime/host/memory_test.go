@@ -3,18 +3,18 @@ package host
 import (
 	"runtime"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/runtime/frame"
+	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
 // holder is an attempt that uses some MiB and then waits.
 type holder struct {
 	*Attempt
 	result <-chan Result
-	starts atomic.Int32
 }
 
 // hold submits a holder in a namespace of its own, whose task has needed little so far.
@@ -23,7 +23,7 @@ func hold(t *testing.T, h *Host, mib string, atMostOnce bool) *holder {
 	m.Namespace = mib
 	run(t, h, attempt(m, "count"))
 	a := &holder{Attempt: within(time.Hour, attempt(m, "hold "+mib))}
-	a.MemoryLimit, a.AtMostOnce, a.OnBegin = MaxMemoryLimit, atMostOnce, func(time.Time) { a.starts.Add(1) }
+	a.MemoryLimit, a.AtMostOnce, a.FailsIfLost = MaxMemoryLimit, atMostOnce, atMostOnce
 	a.result = submit(h, a.Attempt)
 	return a
 }
@@ -41,13 +41,14 @@ func (a *holder) await(t *testing.T, h *Host, mib int64) {
 	})
 }
 
-// awaitReturn waits until the attempt has started and waits again.
-func (a *holder) awaitReturn(t *testing.T, h *Host) {
+// awaitEviction returns the outcome of an attempt that must be evicted.
+func (a *holder) awaitEviction(t *testing.T) queue.Outcome {
 	t.Helper()
-	eventually(t, "the return of an attempt", func() (waits bool) {
-		look(h, func(l *loop) { waits = a.starts.Load() > 0 && len(l.module(a.Module).waiting) == 1 })
-		return waits
-	})
+	o := await(t, a.result).Outcome
+	if o.Error == nil || o.Error.Loss != queue.LossMemory {
+		t.Fatalf("%s ended with %+v", a.Input, o.Error)
+	}
+	return o
 }
 
 // revoke ends the attempt, and verifies that nothing else has ended it.
@@ -77,35 +78,52 @@ func TestMemory_countsUseNotLimits(t *testing.T) {
 	}
 }
 
-func TestMemory_largestAttemptStartsAgainLater(t *testing.T) {
+func TestMemory_evictsTheLargestAttempt(t *testing.T) {
 	h := newHostWith200MiB(t)
 	small := hold(t, h, "60", false)
 	small.await(t, h, 60)
-	large := hold(t, h, "150", false)
-	large.awaitReturn(t, h)
-	small.revoke(t, h)
-	large.await(t, h, 150)
-	large.revoke(t, h)
-	if small.starts.Load() != 1 || large.starts.Load() != 2 {
-		t.Errorf("they started %d and %d times", small.starts.Load(), large.starts.Load())
+	if o := hold(t, h, "150", false).awaitEviction(t); !o.Error.NoSideEffects || o.Usage.MemoryBytes < 60<<20 {
+		t.Errorf("%+v with %+v", o.Error, o.Usage)
 	}
+	small.revoke(t, h)
 }
 
-func TestMemory_neverRepeatsAtMostOnce(t *testing.T) {
+func TestMemory_sparesAttemptsWithSideEffects(t *testing.T) {
 	h := newHostWith200MiB(t)
-	small := hold(t, h, "60", false)
-	small.await(t, h, 60)
-	large := hold(t, h, "150", true)
-	small.awaitReturn(t, h)
-	small.revoke(t, h)
+	large := hold(t, h, "120", false)
+	large.await(t, h, 120)
+	look(h, func(l *loop) {
+		for _, c := range l.children {
+			for _, j := range c.sent {
+				j.sideEffects = true
+			}
+		}
+	})
+	hold(t, h, "90", false).awaitEviction(t)
 	large.revoke(t, h)
+}
 
-	first := hold(t, h, "61", true)
-	first.await(t, h, 61)
-	if e := await(t, hold(t, h, "151", true).result).Outcome.Error; e == nil || e.Type != queue.ErrOutOfMemory {
-		t.Errorf("beside another one that must run at most once: %+v", e)
+func TestEvictionCost_followsHostCalls(t *testing.T) {
+	for _, c := range []struct {
+		op      int32
+		attempt Attempt
+		evicted bool // before the call arrives
+		want    evictionCost
+	}{
+		{abi.OpSecret, Attempt{FailsIfLost: true}, false, losesWork},
+		{abi.OpHTTP, Attempt{}, false, repeatsSideEffects},
+		{abi.OpHTTP, Attempt{}, true, losesWork},
+		{abi.OpGet, Attempt{Evictions: queue.Evictions{Count: queue.MaxEvictions - 1}}, false, starvesTask},
+		{abi.OpStart, Attempt{FailsIfLost: true}, false, failsTask},
+	} {
+		performed := false
+		c.attempt.OnHostCall = func(int32, []byte, func(int64, []byte)) { performed = true }
+		sandbox := &child{first: 1, sent: []*job{{a: &c.attempt}}, evicted: c.evicted}
+		new(loop).handleHostCall(sandbox, &frame.HostCall{Seq: 1, Op: c.op})
+		if got := sandbox.evictionCost(); got != c.want || performed == c.evicted {
+			t.Errorf("operation %d: cost %d, want %d; performed: %t", c.op, got, c.want, performed)
+		}
 	}
-	first.revoke(t, h)
 }
 
 func TestMemory_attemptLargerThanNodeFails(t *testing.T) {

@@ -9,6 +9,7 @@
 package taskfiles
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,11 +109,16 @@ func (x *Exchange) read(ctx context.Context, first bool) (code int64, data []byt
 	}
 	data, err := x.source.next(ctx, pieceSize)
 	if err != nil {
-		loss := &queue.Error{Type: queue.ErrWorkerLost, Message: "the worker cannot read the files of the task: " + err.Error()}
+		loss := storageLoss("the worker cannot read the files of the task", err)
 		x.unreadable.Store(loss)
 		return abi.CodeRefused, []byte(loss.Message)
 	}
 	return 0, data
+}
+
+// storageLoss returns the error for a failure that is not the task's own, so that another worker can repeat the attempt.
+func storageLoss(what string, err error) *queue.Error {
+	return &queue.Error{Type: queue.ErrWorkerLost, Loss: queue.LossStorage, Message: what + ": " + err.Error()}
 }
 
 func (x *Exchange) reset() {
@@ -224,7 +230,7 @@ func (x *Exchange) commit(s *sink) string {
 	if errors.Is(err, errSecret) {
 		x.fail(queue.ErrInvalidOutput, "a file that the task has left %v", err)
 	} else if err != nil {
-		x.fail(queue.ErrWorkerLost, "the worker cannot store a file: %v", err)
+		x.failure = cmp.Or(x.failure, storageLoss("the worker cannot store a file", err))
 	}
 	return digest
 }

@@ -10,8 +10,11 @@ import (
 )
 
 // take handles a push: it passes new assignments to the host and drops killed ones.
-func (w *Worker) take(t *session, p *workerproto.Push) {
-	jobs := w.admit(t, p.Assignments)
+func (w *Worker) take(t *session, p *workerproto.Push) error {
+	jobs, err := w.admit(t, p.Assignments)
+	if err != nil {
+		return err
+	}
 	var needEnv []prepared
 	for i, j := range jobs {
 		if j == nil {
@@ -40,6 +43,7 @@ func (w *Worker) take(t *session, p *workerproto.Push) {
 	if len(p.Kills) > 0 {
 		w.kill(t, p.Kills)
 	}
+	return nil
 }
 
 // fetch loads what a job needs and is not available here, and then passes the job on.
@@ -54,19 +58,19 @@ func (w *Worker) fetch(j *job, a *workerproto.Assignment) {
 
 // admit creates the jobs of assignments. The job is nil if the worker already has the
 // assignment, or accepts none.
-func (w *Worker) admit(t *session, list []workerproto.Assignment) []*job {
+func (w *Worker) admit(t *session, list []workerproto.Assignment) ([]*job, error) {
 	jobs := make([]*job, len(list))
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.session != t || t.lost {
-		return jobs
+	if !time.Now().Before(w.leaseEnds) { // the push may have waited for long in the network, or in a suspended process
+		return nil, errLeaseExpired
 	}
 	for i := range list {
 		a := &list[i]
 		if t.jobs[a.Fence] != nil {
 			continue
 		}
-		j := &job{session: t, id: a.ID, fence: a.Fence}
+		j := &job{session: t, id: a.ID, fence: a.Fence, spec: a.Spec}
 		t.jobs[a.Fence] = j
 		if w.draining {
 			t.answer(j)
@@ -75,7 +79,7 @@ func (w *Worker) admit(t *session, list []workerproto.Assignment) []*job {
 		}
 		jobs[i] = j
 	}
-	return jobs
+	return jobs, nil
 }
 
 // ready passes a prepared job to the host, or reports its fault.
@@ -227,16 +231,21 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 		return false // nobody waits for its result
 	}
 	t.handed--
-	if !r.Began && r.Outcome.Error == nil {
-		if !w.draining && !j.dropped {
+	if w.draining {
+		signal(w.quiet)
+	}
+	if !r.Began && (r.Outcome.Error == nil || j.kill != "") {
+		if !w.draining && !j.dropped && j.kill == "" {
 			w.credit.bounced(now, t.handed)
 		}
 		t.answer(j)
 		signal(w.work)
 		return false
 	}
-	if r.LocalFault && !w.draining {
-		w.unable(j, r.Outcome.Error)
+	if r.LocalFault {
+		if !w.draining {
+			w.unable(j, r.Outcome.Error)
+		}
 		t.answer(j)
 		signal(w.work)
 		return false
@@ -245,6 +254,9 @@ func (w *Worker) keepOutcome(j *job, r *host.Result, now time.Time) bool {
 		w.credit.learn(r.Outcome.Usage.WallNanos)
 		j.beganAt = r.Outcome.Started
 		w.able(j)
+	}
+	if e := r.Outcome.Error; j.aborted != nil && e != nil && e.Type == queue.ErrWorkerLost {
+		r.Outcome.Error = j.aborted
 	}
 	j.lastWord(r)
 	j.keepEnd(&r.Outcome)

@@ -47,7 +47,7 @@ func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.
 	return &host.Attempt{
 		Module: m, Task: s.Task, ID: a.ID, BegunBy: p.BegunBy, Number: int(a.Attempt), Args: argv, Input: input,
 		Timeout: time.Duration(s.Timeout), SoftTimeout: time.Duration(s.SoftTimeout), CPUTimeout: time.Duration(s.CPUTimeout),
-		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly,
+		MemoryLimit: s.Memory, Output: s.Output.String(), AtMostOnce: s.AckEarly, FailsIfLost: s.AtMostOnce(), Evictions: a.Evictions,
 		SharesFiles: p.Shared != nil, UsesFiles: p.UsesFiles(), OwnDirectory: isShell, Env: env, ExitCodes: p.ExitCodes,
 	}, nil
 }
@@ -197,7 +197,7 @@ func appendContext(b []byte, a *workerproto.Assignment, p *queue.Payload) []byte
 	if a.Delivery > 1 {
 		b = appendNumber(b, `,"delivery":`, a.Delivery)
 	}
-	if a.Delivery > a.Attempt { // a worker was lost after it had started the task
+	if a.Repeated || a.Delivery > a.Attempt { // this attempt or an earlier one was lost
 		b = append(b, `,"redelivered":true`...)
 	}
 	return b

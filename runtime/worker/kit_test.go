@@ -50,7 +50,8 @@ func (b *boss) Connect(_ context.Context, h *workerproto.Hello) (workerproto.Con
 	if b.session.IsZero() {
 		return nil, errors.New("nobody leads")
 	}
-	b.link = &bossLink{b: b, a: workerproto.HelloReply{Session: b.session, Resumed: h.Session == b.session}, pushes: make(chan workerproto.Push, 100), cut: make(chan struct{})}
+	b.link = &bossLink{b: b, a: workerproto.HelloReply{Session: b.session, Resumed: h.Session == b.session, Timeout: 5 * time.Second},
+		pushes: make(chan workerproto.Push, 100), cut: make(chan struct{})}
 	return b.link, nil
 }
 

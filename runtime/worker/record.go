@@ -245,5 +245,5 @@ func (j *job) dropOldRecord() {
 
 // recordLost returns the error of an attempt whose wait could not be stored. The function continues from its previous record.
 func recordLost(why string) *queue.Error {
-	return &queue.Error{Type: queue.ErrWorkerLost, Message: "cannot store the record of the durable function: " + why}
+	return &queue.Error{Type: queue.ErrWorkerLost, Loss: queue.LossStorage, Message: "cannot store the record of the durable function: " + why}
 }

@@ -2,7 +2,6 @@ package worker
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -23,10 +22,7 @@ const (
 // report sends results and credit until the connection ends.
 func (w *Worker) report(ctx context.Context, l *activeConn, t *session) error {
 	for {
-		jobs, r, flushed := w.gather(t)
-		if flushed {
-			return errFlushed
-		}
+		jobs, r := w.gather(t)
 		if r == nil {
 			select {
 			case <-w.work:
@@ -43,26 +39,19 @@ func (w *Worker) report(ctx context.Context, l *activeConn, t *session) error {
 	}
 }
 
-// errFlushed ends the connection of a lost session that has nothing left to report.
-var errFlushed = errors.New("all results of the lost session are reported")
-
 // gather creates the next report. It returns nil if there is nothing to report.
-func (w *Worker) gather(t *session) ([]*job, *workerproto.Report, bool) {
+func (w *Worker) gather(t *session) ([]*job, *workerproto.Report) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.session != t {
-		return nil, nil, false
-	}
-	if t.lost && !w.draining && t.unreported() == 0 {
-		return nil, nil, true
+		return nil, nil
 	}
 	running, prefetch, changed := w.credit.want()
-	changed = changed && !t.lost
 	if len(t.out) == 0 && !changed {
-		return nil, nil, false
+		return nil, nil
 	}
 	if t.sending > 0 && len(t.out) < fullReport && t.handed >= fewHanded {
-		return nil, nil, false
+		return nil, nil
 	}
 	r := &workerproto.Report{}
 	if changed {
@@ -75,7 +64,7 @@ func (w *Worker) gather(t *session) ([]*job, *workerproto.Report, bool) {
 	if len(t.out) > 0 {
 		signal(w.work)
 	}
-	return jobs, r, false
+	return jobs, r
 }
 
 // takeOut moves results into a report, as many as fit.
@@ -141,7 +130,7 @@ func (w *Worker) applyReply(t *session, jobs []*job, r *workerproto.Report, a *w
 	if len(a.Refused) > 0 {
 		w.log.Info("results rejected: tasks were reassigned to another worker", "count", len(a.Refused))
 	}
-	if len(t.out) > 0 || t.lost {
+	if len(t.out) > 0 {
 		signal(w.work)
 	}
 	if w.draining {
@@ -166,16 +155,4 @@ func (w *Worker) postpone(t *session, j *job) {
 		t.out = append(t.out, j)
 		signal(w.work)
 	})
-}
-
-// noteDrained records when a stopping worker has reported everything.
-func (w *Worker) noteDrained() {
-	if !w.draining || len(w.session.jobs) > 0 {
-		return
-	}
-	select {
-	case <-w.empty:
-	default:
-		close(w.empty)
-	}
 }

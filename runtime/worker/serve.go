@@ -18,8 +18,10 @@ func (w *Worker) attach(ctx context.Context) (workerproto.Conn, error) {
 	sent := time.Now()
 	w.mu.Lock()
 	t := w.session
-	h := &workerproto.Hello{Worker: w.cfg.Name, Incarnation: w.incarnation, Queues: w.cfg.Queues, Labels: w.cfg.Labels, Namespaces: w.cfg.Namespaces,
-		Session: t.id, Held: t.held()}
+	h := &workerproto.Hello{
+		Worker: w.cfg.Name, Incarnation: w.cfg.Incarnation, LockID: w.cfg.LockID,
+		Queues: w.cfg.Queues, Labels: w.cfg.Labels, Namespaces: w.cfg.Namespaces, Session: t.id, Held: t.held(),
+	}
 	w.mu.Unlock()
 	link, err := w.cfg.Leader.Connect(ctx, h)
 	if err != nil {
@@ -27,29 +29,22 @@ func (w *Worker) attach(ctx context.Context) (workerproto.Conn, error) {
 	}
 	a := link.HelloReply()
 	if !a.Resumed {
-		w.replaceSession(newSession(a.Session), h.Incarnation)
-		w.log.Info("opened a worker session", "session", a.Session.String())
+		w.replaceSession(newSession(a.Session))
+		w.log.Info("opened a worker session", "session", a.Session.String(), "timeout", a.Timeout)
 	}
-	w.mu.Lock()
-	w.answered = sent
-	w.mu.Unlock()
-	signal(w.renewed)
+	w.renewLease(sent, a.Timeout)
 	w.setConcurrency(a.Concurrency)
 	return link, nil
 }
 
-// replaceSession starts another session, and kills the attempts of the current one. It
-// resets the incarnation to that of the hello, in case the guard has changed it while
-// the reply was in flight. Otherwise the next hello would end the session while its
-// sandboxes run.
-func (w *Worker) replaceSession(next *session, incarnation uint64) {
+// replaceSession starts another session, and kills the attempts of the current one.
+func (w *Worker) replaceSession(next *session) {
 	w.mu.Lock()
 	old := w.session
-	if next != nil {
-		w.session, w.incarnation = next, incarnation
-		old.over()
-		w.credit.asked = false
-	}
+	w.session = next
+	old.over()
+	w.credit.asked = false
+	w.noteDrained()
 	ids := old.lose()
 	w.mu.Unlock()
 	for _, id := range ids {
@@ -59,14 +54,9 @@ func (w *Worker) replaceSession(next *session, incarnation uint64) {
 
 // lose gives up all jobs that have not ended, and returns the ids of those to kill.
 func (t *session) lose() []queue.ID {
-	t.lost = true
 	var ids []queue.ID
-	now := time.Now().UnixNano()
 	for _, j := range t.jobs {
 		if j.phase == handed {
-			if j.beganAt == 0 {
-				j.beganAt = now // approximately: it may begin before the kill arrives
-			}
 			ids = j.stop(ids, queue.ErrWorkerLost)
 			t.handed--
 		}
@@ -121,7 +111,6 @@ func (w *Worker) serve(ctx context.Context, link workerproto.Conn) error {
 	<-ctx.Done()
 	l.fail(context.Cause(ctx))
 	work.Wait()
-	w.renew(t)
 	return l.err
 }
 
@@ -139,7 +128,9 @@ func (w *Worker) receive(ctx context.Context, l *activeConn, t *session) error {
 		if p.Concurrency != nil {
 			w.setConcurrency(*p.Concurrency)
 		}
-		w.take(t, &p)
+		if err := w.take(t, &p); err != nil {
+			return err
+		}
 	}
 }
 
@@ -201,15 +192,11 @@ func (w *Worker) beatOnce(ctx context.Context, l *activeConn, b workerproto.Hear
 	if err := l.Heartbeat(limited, b); err != nil {
 		return fmt.Errorf("heartbeat: %w", err)
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if sent.After(w.answered) {
-		w.answered = sent
-	}
+	w.renewLease(sent, l.HelloReply().Timeout)
 	return nil
 }
 
-// end ends the session of a stopping worker, after all results are reported.
+// end ends the session of a stopping worker, after its attempts have ended and their results are reported.
 func (w *Worker) end(ctx context.Context, l *activeConn, t *session) error {
 	select {
 	case <-w.leave:
@@ -235,7 +222,7 @@ func (w *Worker) end(ctx context.Context, l *activeConn, t *session) error {
 func (w *Worker) reported(t *session) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return t.unreported() == 0
+	return t.handed == 0 && t.unreported() == 0
 }
 
 // unanswered lists the attempts that had begun and whose results will not be reported.

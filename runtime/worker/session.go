@@ -25,14 +25,9 @@ type session struct {
 	// handed counts the jobs of the host, sending the results in flight, and late those
 	// that the leader could not accept yet.
 	handed, sending, late int
-	// lost means that the leader may have ended the session. The sandboxes are killed,
-	// and only earlier results are still reported.
-	lost bool
 	// live ends when another session replaces this one.
 	live context.Context
 	over context.CancelFunc
-	// renewed means that the next connection asks for another session.
-	renewed bool
 }
 
 func newSession(id queue.Fence) *session {
@@ -50,6 +45,7 @@ type job struct {
 	id          queue.ID
 	call        queue.ID // owner of its records, see queue.View.CallID
 	fence       queue.Fence
+	spec        *queue.Spec
 	namespace   string
 	continues   bool // from a record
 	phase       phase
@@ -59,6 +55,8 @@ type job struct {
 	submitted   bool   // the host has received it
 	interrupted bool   // the host must cancel it
 	kill        string // reason for the host to kill it
+	// aborted replaces the error of that kill. See abortAll.
+	aborted *queue.Error
 	// outcome is the result to report, nil to hand the task back.
 	outcome    *queue.Outcome
 	blobs      []string
@@ -165,61 +163,6 @@ func (t *session) hasUnreportedStart() bool {
 func (t *session) answer(j *job) {
 	j.phase = answering
 	t.out = append(t.out, j)
-}
-
-// guard stops the sandboxes before the leader can end the session.
-func (w *Worker) guard(ctx context.Context) {
-	timer := time.NewTimer(fenceAfter)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-w.renewed:
-		case <-timer.C:
-		}
-		w.mu.Lock()
-		left := time.Until(w.answered.Add(fenceAfter))
-		late := left <= 0 && !w.session.lost && len(w.session.jobs) > 0
-		w.mu.Unlock()
-		if late {
-			w.log.Warn("no leader responds: stopping all sandboxes", "for", fenceAfter)
-			w.killLost()
-		}
-		if left <= 0 {
-			left = fenceAfter
-		}
-		timer.Reset(left)
-	}
-}
-
-// killLost gives up all attempts that have not ended. Earlier results are still reported
-// if the session can continue.
-func (w *Worker) killLost() {
-	w.mu.Lock()
-	t := w.session
-	ids := t.lose()
-	empty := t.unreported() == 0
-	w.mu.Unlock()
-	for _, id := range ids {
-		w.cfg.Host.Kill(id, queue.ErrWorkerLost)
-	}
-	if empty {
-		w.renew(t)
-	}
-	signal(w.work) // end the connection, if there is one
-}
-
-// renew lets the next connection open a new session, after a lost one has nothing left
-// to report. The hello still lists the attempts that had begun, for the leader to count
-// them.
-func (w *Worker) renew(t *session) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.session == t && t.lost && !t.renewed && t.unreported() == 0 {
-		t.renewed = true
-		w.incarnation++
-	}
 }
 
 // Heartbeats carry the progress of attempts to the leader, which keeps the newest value

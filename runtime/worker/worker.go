@@ -14,20 +14,17 @@ import (
 	"github.com/windrow-dev/windrow/runtime/host"
 )
 
-// Time limits of a session. The leader ends it five seconds after the last heartbeat
-// that it received. A worker stops its sandboxes at least a second earlier.
 const (
 	beatEvery  = 500 * time.Millisecond
 	beatWithin = 2 * time.Second // time limit for the acknowledgement of a heartbeat
-	fenceAfter = 4 * time.Second // since the last acknowledged heartbeat was sent
 )
 
 // Config describes a worker. Queues, Labels, MaxConcurrency and Cores are optional.
 type Config struct {
 	Name string
-	// Incarnation must be higher than that of any earlier process of this worker. It
-	// increases with each session.
+	// Incarnation must be higher than that of any earlier process of this worker.
 	Incarnation    uint64
+	LockID         string // see workerproto.Hello
 	Queues, Labels []string
 	Namespaces     []string // empty: all
 	Concurrency    int      // number of concurrent attempts
@@ -55,31 +52,30 @@ type Worker struct {
 	cfg Config
 	log *slog.Logger
 
-	work    chan struct{}   // there are results to report
-	fresh   chan struct{}   // an attempt may have begun: check whether a heartbeat is due
-	renewed chan struct{}   // the guard must check the time again
-	quiet   chan struct{}   // a report of the stopping worker was committed
-	empty   chan struct{}   // closed when the stopping worker has reported everything
-	leave   chan struct{}   // closed to end the session
-	stopped chan struct{}   // closed when Run has returned
-	slow    sync.WaitGroup  // jobs that load or store values
-	ctx     context.Context // of Run
-	records recordStore
+	work       chan struct{}   // there are results to report
+	fresh      chan struct{}   // an attempt may have begun: check whether a heartbeat is due
+	checkLease chan struct{}   // wakes watchLease
+	quiet      chan struct{}   // an attempt of the stopping worker has ended, or its report was committed
+	drained    chan struct{}   // the stopping worker has nothing left to wait for
+	leave      chan struct{}   // closed to end the session
+	stopped    chan struct{}   // closed when Run has returned
+	slow       sync.WaitGroup  // jobs that load or store values
+	ctx        context.Context // of Run
+	records    recordStore
 
-	mu          sync.Mutex
-	session     *session
-	incarnation uint64
-	limitSeq    uint64
-	credit      credit
-	wanted      int // the concurrency that an operator has set, or 0
-	peak        int // the most attempts that have waited lately
-	peakAt      time.Time
-	pools       pools
-	trials      startFailures
-	answered    time.Time // when the last acknowledged heartbeat was sent
-	drowsy      bool      // the next heartbeat is far away
-	draining    bool
-	cancel      context.CancelFunc
+	mu        sync.Mutex
+	session   *session
+	limitSeq  uint64
+	credit    credit
+	wanted    int // the concurrency that an operator has set, or 0
+	peak      int // the most attempts that have waited lately
+	peakAt    time.Time
+	pools     pools
+	trials    startFailures
+	leaseEnds time.Time
+	drowsy    bool // the next heartbeat is far away
+	draining  bool
+	cancel    context.CancelFunc
 }
 
 // New returns a worker. Run starts it.
@@ -88,10 +84,10 @@ func New(cfg Config) *Worker {
 		cfg.Cores = runtime.NumCPU()
 	}
 	w := &Worker{
-		cfg: cfg, log: cfg.Logger, incarnation: cfg.Incarnation, credit: newCredit(cfg.Concurrency, cfg.Cores), pools: pools{},
+		cfg: cfg, log: cfg.Logger, credit: newCredit(cfg.Concurrency, cfg.Cores), pools: pools{},
 		trials: startFailures{of: map[queue.ID]*startFailure{}},
-		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), renewed: make(chan struct{}, 1),
-		quiet: make(chan struct{}, 1), empty: make(chan struct{}), leave: make(chan struct{}), stopped: make(chan struct{}),
+		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), checkLease: make(chan struct{}, 1),
+		quiet: make(chan struct{}, 1), drained: make(chan struct{}, 1), leave: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow}
 	return w
@@ -114,11 +110,11 @@ func (w *Worker) Run(ctx context.Context) error {
 		return nil
 	}
 	var guard sync.WaitGroup
-	guard.Go(func() { w.guard(ctx) })
+	guard.Go(func() { w.watchLease(ctx) })
 	err := w.run(ctx)
 	cancel()
 	guard.Wait()
-	w.replaceSession(nil, 0)
+	w.replaceSession(newSession(queue.Fence{}))
 	w.slow.Wait()
 	if errors.Is(err, errLeft) {
 		return nil
@@ -129,6 +125,7 @@ func (w *Worker) Run(ctx context.Context) error {
 // run connects to the leader again and again.
 func (w *Worker) run(ctx context.Context) error {
 	var pause backoff
+	wasInUse := false
 	for {
 		link, err := w.attach(ctx)
 		if err == nil {
@@ -142,58 +139,22 @@ func (w *Worker) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		level := slog.LevelDebug
-		if pause.troubled(time.Now()) {
-			level = slog.LevelWarn
+		inUse := errors.Is(err, workerproto.ErrIDInUse)
+		switch troubled := pause.troubled(time.Now()); {
+		case inUse && (troubled || !wasInUse):
+			w.log.Warn("waiting for the session of another process with this node id to end, because it may still be running tasks", "node", w.cfg.Name,
+				"fix", "if that process has ended, this one joins within --worker-timeout; otherwise give each node its own --node-id and --data-dir")
+		case troubled:
+			w.log.Warn("connection to the leader failed, retrying", "error", err)
+		default:
+			w.log.Debug("connection to the leader failed, retrying", "error", err)
 		}
-		w.log.Log(ctx, level, "connection to the leader failed, retrying", "error", err)
+		wasInUse = inUse
 		if err := pause.wait(ctx); err != nil {
 			return err
 		}
 	}
 }
-
-// Drain accepts no new work, hands back what has not begun, and lets running attempts
-// finish until ctx ends. Then it kills the rest, ends the session and makes Run return.
-func (w *Worker) Drain(ctx context.Context) error {
-	w.mu.Lock()
-	if w.draining {
-		w.mu.Unlock()
-		<-w.stopped
-		return nil
-	}
-	w.draining = true
-	w.credit.none = true
-	started := w.cancel != nil
-	w.noteDrained()
-	w.mu.Unlock()
-	if !started {
-		return nil
-	}
-	w.cfg.Host.TakeBack(0)
-	signal(w.work)
-	var err error
-	select {
-	case <-w.empty:
-	case <-w.stopped:
-		return nil
-	case <-ctx.Done():
-		err = context.Cause(ctx)
-		w.killLost()
-	}
-	close(w.leave)
-	select {
-	case <-w.stopped:
-	case <-time.After(leaveWithin):
-		w.cancel()
-		<-w.stopped
-	}
-	return err
-}
-
-// leaveWithin is the time limit for ending the session. If that fails, the leader
-// notices on its own.
-const leaveWithin = 3 * time.Second
 
 // backoff sets the pauses between attempts to reach the leader.
 type backoff struct {
@@ -221,9 +182,7 @@ func (b *backoff) troubled(now time.Time) bool {
 	return false
 }
 
-// lasted resets the pauses after a connection that lasted for a while. If connections
-// end immediately, another process may use the same name, so that each ends the session of
-// the other.
+// lasted resets the pauses after a connection that lasted for a while.
 func (b *backoff) lasted(d time.Duration) {
 	if d >= time.Second {
 		*b = backoff{}

@@ -77,7 +77,11 @@ type Task struct {
 	Error        *Error          `json:"error,omitempty"`
 
 	Attempt  uint32 `json:"attempt"`  // number of attempts so far, including the current one
-	Delivery uint32 `json:"delivery"` // number of assignments to a worker that were started
+	Delivery uint32 `json:"delivery"` // number of assignments to a worker that were started, without repeats that cost no delivery
+	// RepeatCount is the number of times the task was queued again after a lost attempt. Retries do not count.
+	RepeatCount uint32 `json:"repeat_count,omitempty"`
+	// Repeats describes the last 20 of these, oldest first.
+	Repeats []Repeat `json:"repeats,omitempty"`
 	// Resumes is the number of times the task was deferred.
 	Resumes uint32 `json:"resumes,omitempty"`
 
@@ -156,6 +160,18 @@ type Usage struct {
 	WallMS      float64 `json:"wall_ms"`
 	CPUMS       float64 `json:"cpu_ms"`
 	MemoryBytes int64   `json:"memory_bytes"`
+}
+
+// Repeat is a lost attempt after which the task was queued again. Its side effects may have happened twice.
+type Repeat struct {
+	// Cause is "worker_lost", "worker_shutdown", "low_memory", "sandbox_crashed", "storage_failed", or
+	// "stopped" if an operator stopped the task's namespace or module.
+	Cause   string `json:"cause"`
+	Attempt uint32 `json:"attempt"` // number of the attempt
+	Worker  string `json:"worker"`  // the worker to which it was assigned
+	At      Time   `json:"at"`      // when the task was queued again
+	// Started is true if the attempt is known to have started, and false if it may have.
+	Started bool `json:"started"`
 }
 
 // Attempt is one finished attempt.

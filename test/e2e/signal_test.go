@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"os"
 	"os/exec"
-	"os/signal"
 	"strings"
 	"syscall"
 	"testing"
@@ -12,21 +11,6 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
-
-// TestStop_hangup verifies that closing the terminal shuts the node down
-// cleanly.
-func TestStop_hangup(t *testing.T) {
-	if signal.Ignored(syscall.SIGHUP) {
-		t.Skip("this system ignores the signal, because nohup started the tests")
-	}
-	n := testnode.Start(t)
-	if err := syscall.Kill(n.Pid(), syscall.SIGHUP); err != nil {
-		t.Fatal(err)
-	}
-	if code := n.Wait(); code != 0 || !strings.Contains(n.Log(), "reason=") {
-		t.Errorf("it ended with code %d:\n%s", code, n.Log())
-	}
-}
 
 // TestStop_nobodyReadsTheLog ends the program that reads the node's log. The
 // node must continue and still shut down cleanly.

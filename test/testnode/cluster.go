@@ -96,7 +96,7 @@ func (c *Cluster) join() string {
 func (c *Cluster) AddWorker(flags ...string) *Node {
 	c.t.Helper()
 	w := New(c.t, flags...)
-	w.Run = c.Nodes[0].Run
+	w.Run, w.DefaultTimeouts = c.Nodes[0].Run, c.Nodes[0].DefaultTimeouts
 	c.Join(w)
 	return w
 }

@@ -42,6 +42,8 @@ type Node struct {
 	Token    string // administrator's token for clients
 	CAFile   string // certificate authority that clients trust
 	Env      []string
+	// DefaultTimeouts starts the node without shortTimeouts. Cluster.AddWorker passes it on from the first server.
+	DefaultTimeouts bool
 	// Dial connects clients to the node. Nil means the default.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// Program is the path of windrowd. If it is empty, Binary is used.
@@ -79,9 +81,15 @@ func Start(t testing.TB, flags ...string) *Node {
 	return n
 }
 
+// shortTimeouts keep tests quick that kill or stop nodes. Node.Flags override them.
+var shortTimeouts = []string{"--worker-timeout=5s", "--drain-timeout=18s"}
+
 // Args returns the arguments with which the node starts.
 func (n *Node) Args() []string {
 	args := append([]string{"--data-dir", n.DataDir(), "--http-addr", n.HTTPAddr, "--raft-addr", n.RaftAddr}, n.Flags...)
+	if !n.DefaultTimeouts {
+		args = slices.Concat(shortTimeouts, args)
+	}
 	if !checkout.Prepared() {
 		args = append(args, "--allow-weak-sandbox")
 	}

@@ -48,6 +48,8 @@ export async function startNode(...flags) {
     `127.0.0.1:${raft}`,
     '--concurrency',
     '4',
+    '--worker-timeout=5s',
+    '--drain-timeout=1s',
     ...flags,
   ];
   let child;

@@ -82,6 +82,9 @@ func decodeGreeting[M any](k kind, frame []byte) (M, error) {
 // worker, it returns an error.
 func decodeAttached(frame []byte) (workerproto.HelloReply, error) {
 	if reason, err := decode[string](kindRefused, frame); err == nil {
+		if reason == workerproto.ErrIDInUse.Error() {
+			return workerproto.HelloReply{}, workerproto.ErrIDInUse
+		}
 		return workerproto.HelloReply{}, fmt.Errorf("the leader rejected this worker: %s", reason)
 	}
 	return decodeGreeting[workerproto.HelloReply](kindAttached, frame)

@@ -12,9 +12,9 @@ import (
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
 
-// reportsAtOnce limits the reports of one worker that are processed at the same
+// requestsAtOnce limits the reports and heartbeats of one worker that are processed at the same
 // time.
-const reportsAtOnce = 8
+const requestsAtOnce = 8
 
 // Serve is the leader's side of a stream. It attaches the worker that sends a
 // hello and transfers messages until either side ends. It closes the stream.
@@ -37,7 +37,7 @@ func Serve(ctx context.Context, s Stream, leader workerproto.Connector) error {
 	if err := s.Send(encodeGreeting(kindAttached, c.HelloReply())); err != nil {
 		return fmt.Errorf("respond to worker %s: %w", h.Worker, err)
 	}
-	v := &server{stream: s, conn: c, cancel: cancel, turns: make(chan struct{}, reportsAtOnce)}
+	v := &server{stream: s, conn: c, cancel: cancel, turns: make(chan struct{}, requestsAtOnce)}
 	v.work.Go(func() { v.stopUnlessLeaving(v.push(ctx)) })
 	v.stop(v.receive(ctx))
 	v.work.Wait()
@@ -122,19 +122,16 @@ func (v *server) take(ctx context.Context, frame []byte) error {
 	switch kind(frame[0]) {
 	case kindBeat:
 		n, b, err := decodeNumbered[workerproto.Heartbeat](kindBeat, frame)
-		if err == nil {
-			err = v.conn.Heartbeat(ctx, b)
-		}
 		if err != nil {
 			return err
 		}
-		return v.stream.Send(encodeNumbered(kindAnswer, n, workerproto.ReportReply{}))
+		return v.respond(ctx, n, func() (workerproto.ReportReply, error) { return workerproto.ReportReply{}, v.conn.Heartbeat(ctx, b) })
 	case kindReport:
 		n, r, err := decodeNumbered[workerproto.Report](kindReport, frame)
 		if err != nil {
 			return err
 		}
-		return v.report(ctx, n, &r)
+		return v.respond(ctx, n, func() (workerproto.ReportReply, error) { return v.conn.Report(ctx, &r) })
 	case kindEnd:
 		n, begun, err := decodeNumbered[[]queue.Fence](kindEnd, frame)
 		if err != nil {
@@ -150,8 +147,8 @@ func (v *server) take(ctx context.Context, frame []byte) error {
 	}
 }
 
-// report commits a report in another goroutine, and sends the answer.
-func (v *server) report(ctx context.Context, n uint64, r *workerproto.Report) error {
+// respond handles a request in another goroutine, because it waits for other servers, and sends the answer.
+func (v *server) respond(ctx context.Context, n uint64, handle func() (workerproto.ReportReply, error)) error {
 	select {
 	case v.turns <- struct{}{}:
 	case <-ctx.Done():
@@ -159,7 +156,7 @@ func (v *server) report(ctx context.Context, n uint64, r *workerproto.Report) er
 	}
 	v.work.Go(func() {
 		defer func() { <-v.turns }()
-		a, err := v.conn.Report(ctx, r)
+		a, err := handle()
 		if err == nil {
 			err = v.stream.Send(encodeNumbered(kindAnswer, n, a))
 		}

@@ -20,8 +20,8 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/node"
-	"github.com/windrow-dev/windrow/node/backups"
 	"github.com/windrow-dev/windrow/node/resources"
+	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -48,6 +48,10 @@ func New() *pflag.FlagSet {
 	f.StringSlice("namespaces", nil, "namespaces whose code may run on this node (default all; none with --role server and --auth token)")
 	f.StringSlice("queues", nil, "queues that this node's worker serves (default all)")
 	f.StringSlice("labels", nil, "labels of this node's worker, key=value")
+	f.String("worker-timeout", workerproto.DefaultTimeout.String(),
+		"on servers: how long a silent worker keeps its tasks; applies to workers that start afterwards")
+	f.String("drain-timeout", "10m", "how long a stopping node waits for its running attempts; a second signal ends the wait")
+	f.Int("raft-timeout-factor", 1, "multiplier for the timeouts of Raft and of connections between nodes, 1 to 10; failover takes about that many seconds")
 	f.String("max-timeout", "24h", "longest timeout of an attempt")
 	f.String("max-module", "64MiB", "largest module that can be uploaded")
 	f.Int("module-limits", 1, "multiplier for the limits on functions, types and compile time of a module, 1 to 100; the same on all nodes")
@@ -155,7 +159,8 @@ func read(k *koanf.Koanf) (node.Config, error) {
 		Join: k.Strings("join"), BootstrapExpect: k.Int("bootstrap_expect"), Role: k.String("role"),
 		Concurrency: k.Int("concurrency"), MaxConcurrency: k.Int("max_concurrency"), ModuleLimits: k.Int("module_limits"),
 		Queues: k.Strings("queues"), Namespaces: k.Strings("namespaces"), Labels: k.Strings("labels"),
-		LogLevel: k.String("log_level"), LogFormat: k.String("log_format"),
+		TimeoutFactor: k.Int("raft_timeout_factor"),
+		LogLevel:      k.String("log_level"), LogFormat: k.String("log_format"),
 		TLSCert: k.String("tls_cert"), TLSKey: k.String("tls_key"), TLSCA: k.String("tls_ca"),
 		PeerSecretFile: k.String("peer_secret_file"), AllowWeakSandbox: k.Bool("allow_weak_sandbox"),
 		PrepareLanguages: k.Bool("prepare_languages"),
@@ -181,15 +186,19 @@ func read(k *koanf.Koanf) (node.Config, error) {
 	size("max_value", &c.MaxValue)
 	size("max_files", &c.MaxFiles)
 	size("max_log", &c.MaxLog)
-	d, err := wire.ParseDuration(k.String("max_timeout"))
-	if err != nil {
-		faults = append(faults, fmt.Errorf("--max-timeout: %w", err))
+	duration := func(key string) time.Duration {
+		d, err := wire.ParseDuration(k.String(key))
+		if err != nil {
+			faults = append(faults, fmt.Errorf("--%s: %w", flagName(key), err))
+			return time.Hour // passes Check: one fault is enough
+		}
+		return time.Duration(d)
 	}
-	c.MaxTimeout = time.Duration(d)
-	if d, err = wire.ParseDuration(k.String("backup_every")); err != nil {
-		faults, d = append(faults, fmt.Errorf("--backup-every: %w", err)), wire.Duration(backups.CheckEvery) // one fault is enough
-	}
-	c.BackupEvery = time.Duration(d)
+	c.MaxTimeout = duration("max_timeout")
+	c.WorkerTimeout = duration("worker_timeout")
+	c.DrainTimeout = duration("drain_timeout")
+	c.BackupEvery = duration("backup_every")
+	var err error
 	if c.MinFreeBytes, c.MinFreePercent, err = minFree(k.String("min_free_disk")); err != nil {
 		faults = append(faults, fmt.Errorf("--min-free-disk: %w", err))
 	}

@@ -414,7 +414,8 @@ func (g *Group) startNode(ctx context.Context, address netip.AddrPort) (stop fun
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	raft := cmp.Or(os.Getenv("WINDROW_RAFT_ADDR"), netip.AddrPortFrom(address.Addr(), address.Port()+raftPortOffset).String())
 	//nolint:gosec // the user's own environment gives one argument, and no shell reads it
-	node := exec.CommandContext(running, program, "--data-dir", project.NodeData, "--log-level", "warn", "--http-addr", address.String(), "--raft-addr", raft)
+	node := exec.CommandContext(running, program, "--data-dir", project.NodeData, "--log-level", "warn", "--drain-timeout", "1s",
+		"--http-addr", address.String(), "--raft-addr", raft)
 	node.Stderr, node.WaitDelay = g.app.Err, nodeStopTime
 	node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
 	if err := node.Start(); err != nil {

@@ -99,6 +99,7 @@ func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 	}
 	f.Add("Progress", terminal.ProgressText(t.Progress))
 	f.Add("Attempt", attemptText(t))
+	f.Add("Repeats", g.repeats(t))
 	f.Add("Worker", t.Worker)
 	f.Add("Answered by", t.AnsweredBy)
 	f.Add("Trace ID", t.TraceID)
@@ -133,10 +134,27 @@ func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 }
 
 func attemptText(t *wire.Task) string {
-	if t.Resumes == 0 {
-		return fmt.Sprintf("%d (delivery %d)", t.Attempt, t.Delivery)
+	details := fmt.Sprintf("delivery %d", t.Delivery)
+	if t.RepeatCount > 0 {
+		details += fmt.Sprintf(", repeat %d", t.RepeatCount)
 	}
-	return fmt.Sprintf("%d (delivery %d, deferred %d times)", t.Attempt, t.Delivery, t.Resumes)
+	if t.Resumes > 0 {
+		details += fmt.Sprintf(", deferred %d times", t.Resumes)
+	}
+	return fmt.Sprintf("%d (%s)", t.Attempt, details)
+}
+
+// repeats returns a line for each lost attempt after which the task was queued again.
+func (g *Group) repeats(t *wire.Task) string {
+	var lines []string
+	for _, r := range t.Repeats {
+		started := "may have started"
+		if r.Started {
+			started = "had started"
+		}
+		lines = append(lines, fmt.Sprintf("%s  %s: attempt %d %s on %s", g.app.Ago(r.At.Time), r.Cause, r.Attempt, started, terminal.Clean(r.Worker)))
+	}
+	return strings.Join(lines, "\n")
 }
 
 func stateText(t *wire.Task) string {

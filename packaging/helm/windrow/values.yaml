@@ -4,6 +4,9 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
+# How long a stopping pod waits for its running tasks. Its grace period is a minute longer.
+drainTimeoutSeconds: 600
+
 # Servers store all data and answer requests. They run no tasks.
 servers:
   replicas: 3 # 1, 3 or 5. Do not change this without reading docs/guides/cluster.md

@@ -347,6 +347,21 @@ Rate = str
 """Rate allows at most N starts per period Per. In JSON it is `N/s`, `N/m`, `N/h`, or N with another period, such as `1/90m`."""
 
 
+class Repeat(TypedDict):
+    """Repeat is a lost attempt after which the task was queued again. Its side effects may have happened twice."""
+
+    cause: str
+    """`cause` is `worker_lost`, `worker_shutdown`, `low_memory`, `sandbox_crashed`, `storage_failed`, or `stopped` if an operator stopped the task's namespace or module."""
+    attempt: int
+    """number of the attempt"""
+    worker: str
+    """the worker to which it was assigned"""
+    at: Time
+    """when the task was queued again"""
+    started: bool
+    """`started` is true if the attempt is known to have started, and false if it may have."""
+
+
 class Replay(TypedDict, total=False):
     """Replay is the body of POST /v1/queues/{name}/dead/replay. Without `ids`, it selects all dead letters of the queue, up to `limit`."""
 
@@ -660,7 +675,7 @@ class _Task(TypedDict):
     attempt: int
     """number of attempts so far, including the current one"""
     delivery: int
-    """number of assignments to a worker that were started"""
+    """number of assignments to a worker that were started, without repeats that cost no delivery"""
     created_at: Time
 
 
@@ -704,6 +719,10 @@ class Task(_Task, total=False):
     result: Any
     result_digest: str
     error: Error
+    repeat_count: int
+    """`repeat_count` is the number of times the task was queued again after a lost attempt. Retries do not count."""
+    repeats: list[Repeat]
+    """`repeats` describes the last 20 of these, oldest first."""
     resumes: int
     """`resumes` is the number of times the task was deferred."""
     ready_at: Time

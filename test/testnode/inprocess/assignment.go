@@ -8,7 +8,7 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 )
 
-// Assignment is a task that a test has taken as its worker. The test must end it within seconds,
+// Assignment is a task that a test has taken as its worker. The test must end it within two minutes,
 // because it sends no heartbeats.
 type Assignment struct {
 	t       testing.TB
@@ -30,7 +30,9 @@ func (n *Node) Assign(t testing.TB, id queue.ID) *Assignment {
 		if !ok || v.State != queue.Pending && v.State != queue.Retrying {
 			continue
 		}
-		a.session = a.do(&command.OpenSession{Worker: "test-" + id.String(), Queues: []string{v.Spec.Queue}, Namespaces: []string{v.Spec.Namespace}}).Session
+		a.session = a.do(&command.OpenSession{
+			Worker: "test-" + id.String(), Queues: []string{v.Spec.Queue}, Namespaces: []string{v.Spec.Namespace}, Timeout: int64(readyWithin),
+		}).Session
 		a.do(&command.SetLimit{Session: a.session, Seq: 1, Running: 1000})
 		v, _ = n.Server().Machine().Task(id)
 		if v.State == queue.Received {

@@ -49,11 +49,10 @@ func NewEndToEnd(t testing.TB, args ...string) *testnode.Node {
 	t.Helper()
 	// A test binary with cgo cannot create all layers of a sandbox.
 	parts := testParts(t, testnode.Binary(t))
-	// The goroutines of parallel tests can keep those of Raft waiting for longer than a leader's lease.
-	parts.TimeoutFactor = 8
 	n := testnode.New(t, args...)
 	n.Run = func(ctx context.Context, args []string, log io.Writer) error {
-		cfg, err := parseFlags(args)
+		// The goroutines of parallel tests can keep those of Raft waiting for longer than a leader's lease.
+		cfg, err := parseFlags(append([]string{"--raft-timeout-factor=8"}, args...))
 		if err != nil {
 			return err
 		}

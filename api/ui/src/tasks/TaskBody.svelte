@@ -13,6 +13,7 @@
   import TraceLink from '../base/TraceLink.svelte';
   import Value from '../base/Value.svelte';
   import Attempts from './Attempts.svelte';
+  import Repeats from './Repeats.svelte';
   import TaskFiles from './TaskFiles.svelte';
   import Waiting from './Waiting.svelte';
   import { waitText } from './waits.js';
@@ -172,6 +173,7 @@
     {#if task.env}<Value label="Environment" value={task.env} open={false} />{/if}
     {#if task.headers}<Value label="Headers" value={task.headers} open={false} />{/if}
   </div>
+  {#if task.repeats}<Repeats repeats={task.repeats} count={task.repeat_count} />{/if}
   <TaskFiles {task} />
   {#if !built}<Log {id} live={!ended(task.state)} attempts={task.attempt} onprogress={progressed} />{/if}
   {#if task.attempts?.length > 1}<Attempts

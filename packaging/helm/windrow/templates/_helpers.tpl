@@ -52,7 +52,7 @@ spec:
   {{- end }}
   automountServiceAccountToken: false
   enableServiceLinks: false # their variables also start with WINDROW_
-  terminationGracePeriodSeconds: 60
+  terminationGracePeriodSeconds: {{ add .root.Values.drainTimeoutSeconds 60 }}
   securityContext:
     runAsNonRoot: true
     runAsUser: 65532
@@ -86,8 +86,12 @@ spec:
         - name: POD_NAME
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - {name: WINDROW_SERVER, value: "https://localhost:8080"} # for `kubectl exec windrow-server-0 -- windrow`
+        {{- if hasKey (.values.options | default dict) "drain_timeout" }}
+        {{- fail "set drainTimeoutSeconds instead of the option drain_timeout, so that Kubernetes waits long enough" }}
+        {{- end }}
         {{- $options := dict
           "node_id" "$(POD_NAME)" "role" .role "auth" "token" "join" (include "windrow.join" .root)
+          "drain_timeout" (printf "%ds" (int .root.Values.drainTimeoutSeconds))
           "http_addr" "0.0.0.0:8080" "advertise_http" (printf "%s:8080" $host)
           "raft_addr" "0.0.0.0:8090" "advertise_raft" (printf "%s:8090" $host)
           "tls_ca" "/etc/windrow/tls/ca.crt" "tls_cert" "/etc/windrow/tls/tls.crt" "tls_key" "/etc/windrow/tls/tls.key" }}

@@ -1212,6 +1212,20 @@ export interface Quota {
 /** Rate allows at most N starts per period Per. In JSON it is "N/s", "N/m", "N/h", or N with another period, such as "1/90m". */
 export type Rate = string;
 
+/** Repeat is a lost attempt after which the task was queued again. Its side effects may have happened twice. */
+export interface Repeat {
+  /** `cause` is "worker_lost", "worker_shutdown", "low_memory", "sandbox_crashed", "storage_failed", or "stopped" if an operator stopped the task's namespace or module. */
+  cause: string;
+  /** number of the attempt */
+  attempt: number;
+  /** the worker to which it was assigned */
+  worker: string;
+  /** when the task was queued again */
+  at: Time;
+  /** `started` is true if the attempt is known to have started, and false if it may have. */
+  started: boolean;
+}
+
 /** Replay is the body of POST /v1/queues/{name}/dead/replay. Without `ids`, it selects all dead letters of the queue, up to `limit`. */
 export interface Replay {
   ids?: string[];
@@ -2200,8 +2214,12 @@ export interface Task {
   error?: Error;
   /** number of attempts so far, including the current one */
   attempt: number;
-  /** number of assignments to a worker that were started */
+  /** number of assignments to a worker that were started, without repeats that cost no delivery */
   delivery: number;
+  /** `repeat_count` is the number of times the task was queued again after a lost attempt. Retries do not count. */
+  repeat_count?: number;
+  /** `repeats` describes the last 20 of these, oldest first. */
+  repeats?: Repeat[];
   /** `resumes` is the number of times the task was deferred. */
   resumes?: number;
   created_at: Time;

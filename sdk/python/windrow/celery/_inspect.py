@@ -101,7 +101,7 @@ class Inspect(control.Inspect):  # type: ignore[misc]
                 "exchange": "",
                 "routing_key": queue_of(self.app, task),
                 "priority": _options.priority(self.app, task["priority"]),
-                "redelivered": task.get("delivery", 0) > task.get("attempt", 0),
+                "redelivered": bool(task.get("repeats")),
             },
             "worker_pid": None,
         }
