@@ -57,6 +57,7 @@ func TestChaos(t *testing.T) {
 		tr.taskWithFile, err = withFiles.submit(t.Context(), 0)
 		return err
 	})
+	starts := newStartCounter(t, c.Client().WithNamespace("starts"))
 	f := &faults{t: t, cluster: c, rand: rand.New(rand.NewPCG(seed, 0)), counts: map[string]int{}}
 	waiting, began := startFunctions(t, c.Client().WithNamespace("functions"), int(length.Seconds())/5+1), time.Now()
 	f.before = func() { waiting.allow(float64(time.Since(began)) / float64(length)) }
@@ -69,6 +70,7 @@ func TestChaos(t *testing.T) {
 	}
 	work.Go(func() { sendHostile(ctx, t, c.Nodes, seed) })
 	work.Go(func() { withFiles.run(ctx) })
+	work.Go(func() { starts.run(ctx) })
 	f.run(ctx)
 	work.Wait()
 	checkMemory(t, f.all()...)
@@ -84,6 +86,7 @@ func TestChaos(t *testing.T) {
 	t.Logf("requests by operation:\n%s", tr.table())
 	load.Wait()
 	waiting.check()
+	starts.check()
 	withFiles.check()
 	quiet(t, c)
 	load.Check(c.Client())
@@ -102,7 +105,7 @@ func TestChaos(t *testing.T) {
 // foundForTraffic starts the servers of a cluster and two workers, with the limits that random requests expect.
 func foundForTraffic(t *testing.T, c *testnode.Cluster) {
 	t.Helper()
-	limits := []string{"--max-value", strconv.Itoa(maxValue), "--max-files", strconv.Itoa(maxValue)}
+	limits := []string{"--max-value", strconv.Itoa(maxValue), "--max-files", strconv.Itoa(maxValue), "--egress-allow", "127.0.0.1", "--drain-timeout", "2s"}
 	c.Found(append([]string{"--role", "server", "--secrets-key-file", secretsKey(t), "--max-module", strconv.Itoa(maxModule)}, limits...)...)
 	for range 2 {
 		c.AddWorker(limits...)

@@ -48,7 +48,7 @@ func (f *faults) run(ctx context.Context) {
 	kinds := []fault{
 		{"server killed", 4, f.killServer}, {"server restarted", 2, f.restartServer}, {"server paused", 4, f.pauseServer},
 		{"all servers killed", 1, f.killServers}, {"disk replaced", 2, f.replaceDisk}, {"leadership moved", 3, f.moveLeadership},
-		{"worker killed", 2, f.killWorker}, {"worker paused", 2, f.pauseWorker},
+		{"worker killed", 2, f.killWorker}, {"worker restarted", 2, f.restartWorker}, {"worker paused", 2, f.pauseWorker},
 	}
 	for {
 		select {
@@ -101,8 +101,10 @@ func (f *faults) killServers() {
 	f.cluster.Start()
 }
 
-func (f *faults) restartServer() {
-	n := f.server()
+func (f *faults) restartServer() { f.restart(f.server()) }
+func (f *faults) restartWorker() { f.restart(f.worker()) }
+
+func (f *faults) restart(n *testnode.Node) {
 	checkMemory(f.t, n)
 	n.Stop()
 	f.checkLog(n)

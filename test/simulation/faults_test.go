@@ -120,6 +120,7 @@ func (w *world) powerOff(m *machine, meanwhile func()) {
 	m.owned(func() {
 		repair := w.net.cut(w.links(m, true, true)...)
 		m.kill()
+		m.boots++
 		meanwhile()
 		repair()
 		m.start()
@@ -164,6 +165,7 @@ func replaceDisk(w *world, m *machine, _ *rand.Rand, length time.Duration) {
 			return
 		}
 		m.kill()
+		m.boots++
 		must(os.RemoveAll(m.dataDir))
 		pause(length)
 		m.start()

@@ -36,6 +36,7 @@ type machine struct {
 	process atomic.Pointer[process] // nil while none runs
 	dataDir string
 	starts  int
+	boots   int // a process can only prove the end of those since the last one
 
 	wallAhead  atomic.Int64 // nanoseconds
 	diskFull   atomic.Bool  // the node notices it before it writes
@@ -63,6 +64,10 @@ func (m *machine) start() {
 	cfg, err := flags.Parse(args...)
 	must(err)
 	m.starts++
+	if w.seed%4 != 0 { // otherwise, the defaults outlast most faults
+		cfg.WorkerTimeout = time.Duration(3+(m.starts+int(m.name[1]))%5) * time.Second // servers disagree
+		cfg.DrainTimeout = 2 * time.Second
+	}
 	if w.seed%3 == 0 { // machines change between two versions of the program, as during upgrades
 		cfg.Release = fmt.Sprint("v", (m.starts+int(m.name[1]))%2)
 	}
@@ -88,7 +93,7 @@ func (m *machine) start() {
 func (m *machine) parts(p *process) node.Parts {
 	booted := time.Now().Add(-time.Hour)
 	return node.Parts{
-		Network: p.sockets, Sandboxes: p.sandboxes,
+		Network: p.sockets, Sandboxes: p.sandboxes, LockID: fmt.Sprint(m.name, "/", m.boots),
 		Clocks: func() clock.Reading {
 			return clock.Reading{Boot: int64(time.Since(booted)), Wall: time.Now().UnixNano() + m.wallAhead.Load()}
 		},

@@ -51,7 +51,7 @@ func TestSimulation(t *testing.T) {
 		}
 		// Without these, the checks would pass for no reason. Some need many seeds.
 		for what, seeds := range map[string]int{"faults": 1, "tasks": 1, "events": 1, "register operations": 1, "clears": 3, "functions": 1,
-			"snapshots": 30, "replaced disks": 30} {
+			"repeated tasks": 30, "snapshots": 30, "replaced disks": 30} {
 			if total["seeds"] >= seeds && total[what] == 0 {
 				t.Errorf("%d seeds had no %s", total["seeds"], what)
 			}

@@ -66,6 +66,12 @@ func (c *client) submitTask() {
 		if task.Ack == "early" && len(began) > 1 {
 			c.fail("task %s with ack early has run %d times", id, len(began))
 		}
+		if causes := o.Fails + int(final.RepeatCount); len(began) > 1+causes {
+			c.fail("task %s has started %d times, but has only %d causes for a repeat: %s", id, len(began), causes, encode(final.Repeats))
+		}
+		if len(began) > 1+o.Fails {
+			c.count("repeated tasks")
+		}
 		if slices.ContainsFunc(began, func(other queue.ID) bool { return other.String() != id }) {
 			c.fail("the call %s has created several tasks: %v", o.Call, began)
 		}
