@@ -98,7 +98,7 @@ var mutants = []mutant{
 	{"a large value is on a majority", []change{{"cluster/blob/replicate.go",
 		"	return info, r.Ensure(ctx, info.Digest)", "	return info, nil"}},
 		"TestLargeValues", "no other server"},
-	{"a full disk takes no new work", []change{{"node/server/diskspace.go",
+	{"a full disk takes no new work", []change{{"node/server/space.go",
 		"	if !command.IsNewWork(c) || isOfAttempt(c) {\n		return command.Result{}", "	if true || !command.IsNewWork(c) {\n		return command.Result{}"}},
 		"TestFullDisk", "new work to be refused"},
 	{"damage is not read", []change{{"cluster/raftstore/checksum.go",

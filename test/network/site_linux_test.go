@@ -45,6 +45,7 @@ func newSite(t *testing.T) *site {
 	machine := func(host int) *testnode.Node {
 		link := network.Link(host) // first, so that it outlives the node
 		n := network.Node(host, "--auth", "token", "--egress-allow", services+"/32")
+		n.DefaultTimeouts = true
 		authority.Secure(n, network.IP(host))
 		s.links[n] = link
 		return n
