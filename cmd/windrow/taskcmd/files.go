@@ -2,6 +2,7 @@ package taskcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -27,11 +28,15 @@ func printStdout(ctx context.Context, a *cli.App, c *windrow.Client, id string) 
 }
 
 // saveOutputs downloads the outputs of a task. Without a folder, it only says how to do so.
-func saveOutputs(ctx context.Context, a *cli.App, c *windrow.Client, t *wire.Task, folder string) error {
+func saveOutputs(ctx context.Context, a *cli.App, c *windrow.Client, t *wire.Task, to cli.Destination) error {
 	switch {
-	case folder != "" && len(t.Files) > 0:
-		return cli.SaveOutputs(a, folder, t.Files, func(f wire.File, w io.Writer) error { return c.Tasks.DownloadFile(ctx, t.ID, f.Name, w) })
-	case folder != "" && t.State == wire.StateSuccess:
+	case to.Folder != "" && len(t.Files) > 0:
+		err := cli.SaveOutputs(a, to, t.Files, func(f wire.File, w io.Writer) error { return c.Tasks.DownloadFile(ctx, t.ID, f.Name, w) })
+		if errors.Is(err, cli.ErrNotSaved) {
+			return fmt.Errorf("%w. If you trust the task, run: windrow task wait %s --save %q --overwrite", err, t.ID, to.Folder)
+		}
+		return err
+	case to.Folder != "" && t.State == wire.StateSuccess:
 		a.Note("nothing was saved, because the task has no output files: select them with --outputs")
 	case len(t.Files) > 0 && !a.JSON():
 		a.Note("to download the outputs: windrow task wait " + t.ID + " --save FOLDER")

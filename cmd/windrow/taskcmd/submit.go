@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -47,6 +48,7 @@ and message if the task fails. If you interrupt the command, the task continues.
 			if err != nil {
 				return err
 			}
+			delivery.Save.Named = slices.Clone(call.Outputs)
 			if delivery.Profile != "" {
 				delivery.Logs = true // the summary is in the log
 				if err := requestProfile(cmd.Context(), c, &call); err != nil {
@@ -71,7 +73,8 @@ and message if the task fails. If you interrupt the command, the task continues.
 func addAwaitFlags(cmd *cobra.Command, d *cli.Delivery) {
 	cmd.Flags().BoolVar(&d.Logs, "logs", false, "print the task's log to stderr while it runs")
 	cmd.Flags().BoolVarP(&d.Raw, "raw-output", "r", false, "print a string result without quotes")
-	cmd.Flags().StringVar(&d.Save, "save", "", "save the task's outputs in this `FOLDER`")
+	cmd.Flags().StringVar(&d.Save.Folder, "save", "", "save the task's outputs in this `FOLDER`")
+	cmd.Flags().BoolVar(&d.Save.Overwrite, "overwrite", false, "let --save replace any file and write hidden ones")
 }
 
 func (g *Group) taskWait() *cobra.Command {
