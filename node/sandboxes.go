@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/api/nodes"
+	"github.com/windrow-dev/windrow/node/doctor"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -40,8 +41,10 @@ type openedHost struct {
 
 // checkEngine refuses a program that was built without our patches for wazero, unless the operator allows it.
 func (n *Node) checkEngine(context.Context) error {
-	return checkPatches(self.Patched() || n.parts.Sandboxes != nil, n.cfg.AllowWeakSandbox, n.log)
+	return checkPatches(n.hasPatches(), n.cfg.AllowWeakSandbox, n.log)
 }
+
+func (n *Node) hasPatches() bool { return self.Patched() || n.parts.Sandboxes != nil }
 
 func checkPatches(patched, allowed bool, log *slog.Logger) error {
 	if patched {
@@ -101,7 +104,7 @@ func (n *Node) awaitHost(context.Context) error {
 	n.host = o.host
 	n.onCloseWithin("sandboxes", n.host.Close)
 	n.log.Info("sandboxes", "layers", n.host.Layers())
-	n.missing = missingLayers(n.host.Layers())
+	n.missing = missingLayers(n.host.Layers(), n.hasPatches())
 	if len(n.missing) == 0 {
 		return nil
 	}
@@ -150,9 +153,13 @@ func (n *Node) prepareShell(ctx context.Context) error {
 // escaped from its engine.
 var essentialLayers = []string{"landlock", "seccomp"}
 
-// missingLayers returns the essential layers that are not active.
-func missingLayers(held []string) []string {
-	return slices.DeleteFunc(slices.Clone(essentialLayers), func(l string) bool { return slices.Contains(held, l) })
+// missingLayers returns the essential layers that are not active. Our patches for the engine count as one.
+func missingLayers(held []string, patched bool) []string {
+	missing := slices.DeleteFunc(slices.Clone(essentialLayers), func(l string) bool { return slices.Contains(held, l) })
+	if !patched {
+		missing = append(missing, doctor.EnginePatches)
+	}
+	return missing
 }
 
 // checkSandboxLayers refuses sandboxes without the essential layers, unless the operator

@@ -18,7 +18,7 @@ func TestWeakSandbox_needsPermission(t *testing.T) {
 		{"landlock", "[seccomp]"},
 		{"", "[landlock seccomp]"},
 	} {
-		if got := fmt.Sprint(missingLayers(strings.Fields(c.held))); got != c.missing {
+		if got := fmt.Sprint(missingLayers(strings.Fields(c.held), true)); got != c.missing {
 			t.Errorf("with %q, %s is missing, want %s", c.held, got, c.missing)
 		}
 	}
@@ -39,5 +39,11 @@ func TestUnpatchedEngine_needsPermission(t *testing.T) {
 	}
 	if err := errors.Join(checkPatches(true, false, log), checkPatches(false, true, log)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestMissingLayers_includeThePatches(t *testing.T) {
+	if got := fmt.Sprint(missingLayers(essentialLayers, false)); got != "[engine_patches]" {
+		t.Errorf("got %s", got)
 	}
 }

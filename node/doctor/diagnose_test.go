@@ -77,3 +77,11 @@ func TestCompareVersions_findsUnfinishedUpgrades(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestExamineSandbox_reportsAnUnpatchedEngine(t *testing.T) {
+	var r Report
+	(&Doctor{MissingLayers: []string{EnginePatches}}).examineSandbox(&r)
+	if len(r.Findings) != 1 || r.Findings[0].Severity != wire.SeverityError {
+		t.Errorf("got %+v", r.Findings)
+	}
+}

@@ -68,10 +68,7 @@ func (d *Doctor) examine() *Report {
 		e.Add(wire.SeverityWarning, "limits", "Raise the limit with ulimit -n, or LimitNOFILE= in the systemd unit.",
 			"The node can open only %d files, so it can serve only %d clients at the same time.", files, connlimit.Share(files))
 	}
-	if len(d.MissingLayers) > 0 {
-		e.Add(wire.SeverityWarning, "sandbox", "Use Linux 5.13 or newer, and a container runtime that permits these layers. Until then, run only trusted modules.",
-			"The sandbox for tasks is weak: it lacks %s.", strings.Join(d.MissingLayers, " and "))
-	}
+	d.examineSandbox(e)
 	if d.Server != nil {
 		if err := d.Server.Ready(); err != nil {
 			e.Add(wire.SeverityError, "cluster", "Read the log of the node.", "The node is not ready: %v.", err)
@@ -82,6 +79,21 @@ func (d *Doctor) examine() *Report {
 	}
 	e.Time = time.Now().UnixNano() // last, because the caller compares it with the time of the answer
 	return e
+}
+
+// EnginePatches is the layer that a program lacks if it was built without our patches for wazero.
+const EnginePatches = "engine_patches"
+
+func (d *Doctor) examineSandbox(e *Report) {
+	if slices.Contains(d.MissingLayers, EnginePatches) {
+		e.Add(wire.SeverityError, "sandbox", "Install a release, or build windrowd with make build.",
+			"The node lacks Windrow's patches for wazero, so tasks can compute wrong results.")
+	}
+	ofSystem := slices.DeleteFunc(slices.Clone(d.MissingLayers), func(layer string) bool { return layer == EnginePatches })
+	if len(ofSystem) > 0 {
+		e.Add(wire.SeverityWarning, "sandbox", "Use Linux 5.13 or newer, and a container runtime that permits these layers. Until then, run only trusted modules.",
+			"The sandbox for tasks is weak: it lacks %s.", strings.Join(ofSystem, " and "))
+	}
 }
 
 // Limits for the time of a write with fsync. Each accepted task waits for one.

@@ -54,7 +54,8 @@ var (
 	needed    = Metric{"windrow_disk_min_free_bytes", "Free disk space that the node needs to accept new work.", "gauge", nil}
 	differs   = Metric{"windrow_state_differences",
 		"How often this node has found a difference between the servers' states since it started. Alert above 0.", "gauge", nil}
-	weak     = Metric{"windrow_sandbox_missing_layers", "Essential sandbox layers (Landlock, seccomp) that this node lacks. Alert above 0.", "gauge", nil}
+	weak = Metric{"windrow_sandbox_missing_layers",
+		"Essential sandbox layers (Landlock, seccomp, engine patches) that this node lacks. Alert above 0.", "gauge", nil}
 	isolated = Metric{"windrow_isolated_entries",
 		"Log entries that were applied only in part, because the rest made the state machine panic. Alert above 0.", "gauge", nil}
 
