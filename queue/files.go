@@ -152,18 +152,27 @@ func IsPattern(output string) bool { return strings.ContainsAny(output, "*?") }
 
 // OutputMatches reports whether an output selects a file, or a folder above it.
 func OutputMatches(output, name string) bool {
-	pattern := strings.ReplaceAll(output, "[", `\[`) // brackets are common in names, so they are no wildcards
-	for ; name != "." && name != "/"; name = path.Dir(name) {
-		if matches, _ := path.Match(pattern, name); matches {
-			return true
-		}
-	}
-	return false
+	pattern := strings.ReplaceAll(output, "[", `\[`)                     // brackets are common in names, so they are no wildcards
+	matches, _ := path.Match(pattern, firstParts(name, depthOf(output))) // no wildcard matches a slash
+	return matches
 }
 
 // OutputReaches reports whether an output can select anything in a folder.
 func OutputReaches(output, folder string) bool {
-	parts := strings.Split(output, "/")
-	depth := min(len(parts), strings.Count(folder, "/")+1)
-	return OutputMatches(strings.Join(parts[:depth], "/"), folder)
+	return OutputMatches(firstParts(output, depthOf(folder)), folder)
+}
+
+func depthOf(name string) int { return strings.Count(name, "/") + 1 }
+
+// firstParts returns the first n parts of a path, or all if it has fewer.
+func firstParts(name string, n int) string {
+	for i := range len(name) {
+		if name[i] == '/' {
+			n--
+		}
+		if n == 0 {
+			return name[:i]
+		}
+	}
+	return name
 }

@@ -66,3 +66,15 @@ func measure(work func()) int64 {
 	watch.Wait()
 	return max(peak, read(live)) - base
 }
+
+// CheckWithin is Check with a limit on the processor time of the whole process, which a busy machine does not increase.
+func CheckWithin(t testing.TB, budget int64, limit time.Duration, work func()) {
+	t.Helper()
+	Check(t, budget, func() {
+		before := processorTime()
+		work()
+		if used := processorTime() - before; used > limit {
+			t.Errorf("it needs %s of processor time; the limit is %s", used, limit)
+		}
+	})
+}

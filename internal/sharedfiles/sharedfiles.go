@@ -19,9 +19,13 @@ import (
 const (
 	MaxLayer   = 64 << 20 // in bytes
 	MaxChanges = 10_000   // in one layer
+	MaxPath    = 4096     // in bytes
+	maxDepth   = 64       // parts of a path in a layer
 	maxFile    = 1 << 40  // in bytes; it keeps offsets from overflowing
 	maxLine    = 32 << 10 // in bytes
 	maxListed  = 100_000  // paths in a Listing
+	// maxListedBytes limits the paths of all changes in a Listing together. Each counts as at least leastListed.
+	maxListedBytes, leastListed = 32 << 20, 32
 )
 
 // Change creates, replaces or deletes a file or a folder. Missing folders above a new one are created, and what is in their
@@ -74,6 +78,9 @@ func Check(layer io.Reader) error {
 		if c.Input {
 			return fmt.Errorf("invalid change of the file %.100q: only the host can set input", c.Path)
 		}
+		if len(c.Path) > MaxPath || strings.Count(c.Path, "/") > maxDepth {
+			return fmt.Errorf("cannot share %.100q: a path can have at most %d bytes and %d parts", c.Path, MaxPath, maxDepth)
+		}
 		n++
 		if n > MaxChanges {
 			return fmt.Errorf("an attempt can change at most %d shared files: delete those that later steps do not need", MaxChanges)
@@ -96,10 +103,11 @@ type Listing struct {
 	emptied  map[string]int  // number of the last change that has deleted the content of a folder
 	asFolder map[string]int  // number of the last change that needed a path to be a folder
 	changes  int
+	bytes    int // see maxListedBytes
 }
 
 // ErrTooMany reports that a run has too many files for a Listing.
-var ErrTooMany = fmt.Errorf("the run has more than %d files and folders", maxListed)
+var ErrTooMany = fmt.Errorf("the run has more than %d files and folders, or has changed them too often", maxListed)
 
 // Add adds the next layer.
 func (l *Listing) Add(digest string, layer io.Reader) error {
@@ -112,14 +120,15 @@ func (l *Listing) AddChange(c *Change, digest string, offset int64) error {
 		l.last, l.emptied, l.asFolder = map[string]File{}, map[string]int{}, map[string]int{}
 	}
 	l.changes++
+	l.bytes += max(len(c.Path), leastListed)
 	l.last[c.Path] = File{*c, digest, offset, l.changes}
 	if !c.Folder {
 		l.emptied[c.Path] = l.changes
 	}
-	for dir := path.Dir(c.Path); dir != "/" && !c.Deleted; dir = path.Dir(dir) {
+	for dir := parent(c.Path); dir != "" && !c.Deleted; dir = parent(dir) {
 		l.asFolder[dir] = l.changes
 	}
-	if len(l.last)+len(l.asFolder) > maxListed {
+	if len(l.last)+len(l.asFolder) > maxListed || l.bytes > maxListedBytes {
 		return ErrTooMany
 	}
 	return nil
@@ -129,7 +138,7 @@ func (l *Listing) AddChange(c *Change, digest string, offset int64) error {
 func (l *Listing) Files() (files []File) {
 	for name, f := range l.last { // order: sorted below
 		exists := !f.Folder && !f.Deleted && l.asFolder[name] < f.number
-		for dir := path.Dir(name); exists && dir != "/"; dir = path.Dir(dir) {
+		for dir := parent(name); exists && dir != ""; dir = parent(dir) {
 			exists = l.emptied[dir] < f.number
 		}
 		if exists {
@@ -139,3 +148,6 @@ func (l *Listing) Files() (files []File) {
 	slices.SortFunc(files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
 	return files
 }
+
+// parent returns the folder of a clean path, or "" for the root. Unlike path.Dir, it does not read the whole path.
+func parent(name string) string { return name[:max(0, strings.LastIndexByte(name, '/'))] }
