@@ -2,6 +2,7 @@ package redact
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"iter"
 	"maps"
@@ -10,31 +11,56 @@ import (
 )
 
 // Exact finds secrets in what a task produces, in the same encodings as a Redactor. It regards
-// case, so that it mistakes less data for a secret. A search takes linear time for each form,
+// case, so that it mistakes less data for a secret. A search takes linear time, however many there are,
 // because a tenant chooses both the secrets and the text. A nil Exact finds nothing.
+//
+// Some values are only masked: Mask hides them in texts for people, but Contains does not report them, so they can be in data.
+// These are the credentials inside a secret, such as the password in a connection's JSON, and the values of WithMasks.
 type Exact struct {
-	secrets []string
-	forms   [][]byte        // longest first, because masking one form destroys those that contain it
-	lines   map[string]bool // of keys in PEM format, which programs indent and quote
-	size    int             // of forms and lines in memory
+	secrets   []string
+	forms     []exactForm        // longest first, because masking one form destroys those that contain it
+	lines     map[string]secrecy // of keys in PEM format, which programs indent and quote
+	size      int                // of forms and lines in memory
+	values    int                // number of secrets and masked values
+	multiline int                // see Multiline
 }
+
+// exactForm is one encoding of a value.
+type exactForm struct {
+	text    []byte
+	secrecy secrecy
+}
+
+// secrecy says where a value must not appear.
+type secrecy uint8
+
+const (
+	notInTexts secrecy = iota + 1
+	notInData          // nor in texts
+)
+
+// maskMark begins an entry of Secrets that WithMasks has added.
+const maskMark = "\x00mask "
 
 // Limits of an Exact. Each secret makes searches slower.
 const (
 	maxSecrets = 100
+	maxValues  = 500 // with the credentials inside of secrets
 	maxSize    = 4 << 20
 	// lineOverhead is the memory for a line without its text.
 	lineOverhead = 64
 )
 
 // ErrTooMany reports that an Exact cannot find further secrets.
-var ErrTooMany = errors.New("too many secrets, or too long ones: the limits are 100 for each attempt, and 4 MiB for all their encodings")
+var ErrTooMany = errors.New("too many secrets, or too long ones: the limits are 100 for each attempt, " +
+	"500 with the passwords and keys in them, and 4 MiB for all their encodings")
 
 // With returns an Exact that also finds these secrets.
 func (e *Exact) With(secrets ...string) (*Exact, error) {
-	more := &Exact{lines: map[string]bool{}}
+	more := &Exact{lines: map[string]secrecy{}}
 	if e != nil {
-		more = &Exact{secrets: slices.Clone(e.secrets), forms: slices.Clone(e.forms), lines: maps.Clone(e.lines), size: e.size}
+		*more = *e
+		more.secrets, more.forms, more.lines = slices.Clone(e.secrets), slices.Clone(e.forms), maps.Clone(e.lines)
 	}
 	known := len(more.secrets)
 	for _, secret := range secrets {
@@ -42,18 +68,36 @@ func (e *Exact) With(secrets ...string) (*Exact, error) {
 			continue
 		}
 		more.add(secret)
-		if len(more.secrets) > maxSecrets || more.size > maxSize {
+		if more.exceedsLimits() {
 			return e, ErrTooMany
 		}
 	}
 	if len(more.secrets) == known {
 		return e, nil
 	}
-	slices.SortStableFunc(more.forms, func(a, b []byte) int { return len(b) - len(a) })
+	slices.SortStableFunc(more.forms, func(a, b exactForm) int { return len(b.text) - len(a.text) })
 	return more, nil
 }
 
-// Secrets returns what e finds. The caller must not change the list.
+// WithMasks returns an Exact that also masks the strings in a JSON value. Of an object, it masks only the credentials.
+func (e *Exact) WithMasks(value []byte) (*Exact, error) {
+	var decoded any
+	if err := json.Unmarshal(value, &decoded); err != nil {
+		return e, err
+	}
+	var found credentials
+	found.addValue(decoded, true, 0)
+	for i := range found {
+		found[i] = maskMark + found[i]
+	}
+	return e.With(found...)
+}
+
+func (e *Exact) exceedsLimits() bool {
+	return len(e.secrets) > maxSecrets || e.values > maxValues || e.size > maxSize
+}
+
+// Secrets returns the list from which With makes the same Exact again. The caller must not change the list.
 func (e *Exact) Secrets() []string {
 	if e == nil {
 		return nil
@@ -63,16 +107,41 @@ func (e *Exact) Secrets() []string {
 
 func (e *Exact) add(secret string) {
 	e.secrets = append(e.secrets, secret)
+	if value, isMask := strings.CutPrefix(secret, maskMark); isMask {
+		e.addValue(value, notInTexts)
+		return
+	}
+	e.addValue(secret, notInData)
+	var inside credentials
+	inside.addParts(secret, 0)
+	slices.Sort(inside)
+	for _, value := range slices.Compact(inside) {
+		if e.exceedsLimits() {
+			return
+		}
+		e.addValue(value, notInTexts)
+	}
+}
+
+func (e *Exact) addValue(secret string, level secrecy) {
+	e.values++
+	if strings.Contains(secret, "\n") {
+		e.multiline = max(e.multiline, len(secret))
+	}
 	for _, variant := range distinct([]string{secret}) {
-		for _, form := range formsOf(variant) {
-			e.forms, e.size = append(e.forms, []byte(form)), e.size+len(form)
+		forms := formsOf(variant)
+		if level == notInTexts {
+			forms = append(forms, nestedForms(variant)...)
+		}
+		for _, text := range forms {
+			e.forms, e.size = append(e.forms, exactForm{[]byte(text), level}), e.size+len(text)
 		}
 	}
 	_, key, _ := strings.Cut(secret, "-----BEGIN ")
 	before := 0 // length of the previous word: the last line of a key is shorter
 	for word := range base64Words([]byte(key[:max(0, strings.LastIndex(key, "-----END "))])) {
 		if len(word) >= leastLine || len(word) >= least && before >= leastLine {
-			e.lines[string(word)], e.size = true, e.size+len(word)+lineOverhead
+			e.lines[string(word)], e.size = max(level, e.lines[string(word)]), e.size+len(word)+lineOverhead
 		}
 		before = len(word)
 	}
@@ -100,26 +169,21 @@ func isBase64(c byte) bool {
 	return 'a' <= c|0x20 && c|0x20 <= 'z' || '/' <= c && c <= '9' || c == '+'
 }
 
-// linesIn returns the lines of keys in b.
-func (e *Exact) linesIn(b []byte) iter.Seq[[]byte] {
+// linesIn returns the lines of keys in b that have at least the given secrecy.
+func (e *Exact) linesIn(b []byte, level secrecy) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		if len(e.lines) > 0 {
-			base64Words(b)(func(word []byte) bool { return len(word) < least || !e.lines[string(word)] || yield(word) })
+			base64Words(b)(func(word []byte) bool { return len(word) < least || e.lines[string(word)] < level || yield(word) })
 		}
 	}
 }
 
 // Multiline returns the length of the longest secret with a line break, or 0.
-func (e *Exact) Multiline() (longest int) {
+func (e *Exact) Multiline() int {
 	if e == nil {
 		return 0
 	}
-	for _, secret := range e.secrets {
-		if strings.Contains(secret, "\n") {
-			longest = max(longest, len(secret))
-		}
-	}
-	return longest
+	return e.multiline
 }
 
 // Longest returns the length of the longest encoding of a secret. To search a stream, let its pieces overlap by this much.
@@ -127,7 +191,25 @@ func (e *Exact) Longest() int {
 	if e == nil || len(e.forms) == 0 {
 		return 0
 	}
-	return len(e.forms[0])
+	return len(e.forms[0].text)
+}
+
+// automatonCost is about how many searches for one form take as long as one pass of an automaton.
+const automatonCost = 64
+
+// automatonFor returns an automaton for the forms with at least a secrecy, or nil if searching b for each of them is faster.
+// It is not kept, because a node can have a thousand attempts with secrets.
+func (e *Exact) automatonFor(b []byte, level secrecy) *automaton {
+	if len(e.forms)*len(b) <= automatonCost*(len(b)+e.size) {
+		return nil
+	}
+	var texts [][]byte
+	for _, f := range e.forms {
+		if f.secrecy >= level {
+			texts = append(texts, f.text)
+		}
+	}
+	return newAutomaton(texts)
 }
 
 // Contains reports whether b contains a secret.
@@ -135,10 +217,16 @@ func (e *Exact) Contains(b []byte) bool {
 	if e == nil {
 		return false
 	}
-	for range e.linesIn(b) {
+	for range e.linesIn(b, notInData) {
 		return true
 	}
-	return slices.ContainsFunc(e.forms, func(form []byte) bool { return bytes.Contains(b, form) })
+	if a := e.automatonFor(b, notInData); a != nil {
+		for range a.matches(b) {
+			return true
+		}
+		return false
+	}
+	return slices.ContainsFunc(e.forms, func(f exactForm) bool { return f.secrecy == notInData && bytes.Contains(b, f.text) })
 }
 
 // Mask overwrites each byte of a secret in b with *.
@@ -150,19 +238,37 @@ func (e *Exact) MaskStart(b []byte, n int) {
 	if e == nil {
 		return
 	}
-	for _, form := range e.forms {
+	e.maskForms(b)
+	for line := range e.linesIn(b[:n], notInTexts) {
+		hide(line, 0, len(line))
+	}
+}
+
+func (e *Exact) maskForms(b []byte) {
+	if a := e.automatonFor(b, notInTexts); a != nil {
+		a.mask(b)
+		return
+	}
+	for _, f := range e.forms {
 		for rest := b; ; {
-			at := bytes.Index(rest, form)
+			at := bytes.Index(rest, f.text)
 			if at < 0 {
 				break
 			}
-			hide(rest, at, at+len(form))
-			rest = rest[at+len(form):]
+			hide(rest, at, at+len(f.text))
+			rest = rest[at+len(f.text):]
 		}
 	}
-	for line := range e.linesIn(b[:n]) {
-		hide(line, 0, len(line))
-	}
+}
+
+// MaskGap masks both sides of b[start:end], which stands for a missing part of the text. No search would find a secret that
+// is cut there, so it masks as much as one can cover. Call it after Mask.
+func (e *Exact) MaskGap(b []byte, start, end int) {
+	reach := func(line int) int { return max(min(line, e.Longest()), e.Multiline()) }
+	lineBefore := b[bytes.LastIndexByte(b[:start], '\n')+1 : start]
+	lineAfter, _, _ := bytes.Cut(b[end:], []byte{'\n'})
+	hide(b, max(0, start-reach(len(lineBefore))), start)
+	hide(b, end, min(len(b), end+reach(len(lineAfter))))
 }
 
 // leastPart is the minimum length of a part of a secret that Masked finds.
