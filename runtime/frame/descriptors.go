@@ -24,6 +24,12 @@ func CompileCPUTimes(args []string) int {
 // time and memory limits. The child has no environment that could contain it.
 const ArgLimits = "limits="
 
+// ArgLayer is the prefix of an argument that names a protection layer without which a child must not go on.
+const ArgLayer = "layer="
+
+// MissingLayer begins the stderr of a child that has exited for that reason.
+const MissingLayer = "cannot create the protection layer "
+
 // ArgLanguage tells a compile child that the module is a language runtime. The
 // child then also writes the file InitialFile.
 const ArgLanguage = "language"

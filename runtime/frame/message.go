@@ -47,13 +47,34 @@ func DecodeReady(b []byte) (Ready, error) {
 	return r, d.end()
 }
 
-// AppendFailed adds the reason why a child could not load its module.
-func AppendFailed(b []byte, reason string) []byte {
-	return append(b, cut(reason, MaxMessage)...)
+// AppendFailed adds the reason why a child could not load its module. If only libraries are at fault, it lists their numbers.
+func AppendFailed(b []byte, reason string, libraries ...int) []byte {
+	b = appendBytes(b, cut(reason, MaxMessage))
+	for _, number := range libraries {
+		b = appendInt(b, int64(number))
+	}
+	return b
 }
 
-// DecodeFailed decodes a message of AppendFailed.
-func DecodeFailed(b []byte) string { return string(cut(b, MaxMessage)) }
+// DecodeFailed returns the reason in a message of AppendFailed.
+func DecodeFailed(b []byte) string {
+	d := decoder{b: b}
+	return string(d.bytes("reason", MaxMessage))
+}
+
+// DecodeFailedLibraries returns the libraries in a message of AppendFailed, for a module that has n of them.
+func DecodeFailedLibraries(b []byte, n int) (libraries []int, err error) {
+	d := decoder{b: b}
+	d.bytes("reason", MaxMessage)
+	for len(d.b) > 0 && len(libraries) < n {
+		number := d.int("library")
+		if number >= int64(n) {
+			d.fail("library")
+		}
+		libraries = append(libraries, int(number))
+	}
+	return libraries, d.end()
+}
 
 // Exit is the way in which an attempt ended, as the child saw it.
 type Exit byte

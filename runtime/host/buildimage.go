@@ -25,6 +25,7 @@ type imageBuild struct {
 	dir       string         // directory for the new image
 	within    time.Duration  // time limit
 	cpu       time.Duration  // limit of the processor time; 0 for none
+	slot      *importSlot    // nil if no tenant's code runs
 	manifest  []byte         // nil to let the module describe itself
 	// packagesKey identifies the packages of the archive if they are exactly its parts.
 	packagesKey   string
@@ -95,9 +96,9 @@ func (c *compiler) importScript(l *language, m Module, dir string) error {
 	if err := c.refused.find(dir); err != nil {
 		return err
 	}
-	release, err := c.namespaces.take(c.ctx, m.Namespace)
+	release, err := c.namespaces.Take(c.ctx, m.Namespace)
 	if err != nil {
-		return err
+		return ErrClosed
 	}
 	defer release()
 	if !c.wanted(dir) {
@@ -145,12 +146,10 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 	if l, err = c.withLibraries(l, b.libraries, held); err != nil {
 		return err
 	}
-	select { // only now, because compiling libraries can take minutes
-	case c.imports <- struct{}{}:
-		defer func() { <-c.imports }()
-	case <-c.ctx.Done():
-		return ErrClosed
+	if b.slot, err = c.imports.take(c.ctx); err != nil { // only now, because compiling libraries can take minutes
+		return err
 	}
+	defer b.slot.release()
 	if !c.wanted(dir) {
 		return errUnwanted
 	}
@@ -252,6 +251,8 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 	// The child's own deadline comes first, because only its log tells whether the import or preloading took too long.
 	ctx, cancel := context.WithTimeoutCause(c.ctx, b.within+b.within/10, errImportTime)
 	defer cancel()
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
 	p, err := c.h.spawner.start(&spec{args: c.h.cfg.SandboxArgs, module: filepath.Join(b.code, frame.ModuleFile), dir: b.code})
 	if err != nil {
 		return err
@@ -260,18 +261,27 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 	stop := context.AfterFunc(ctx, func() { _ = p.Kill() }) // fails if the child has already ended
 	defer stop()
 	var said []byte
-	var drain sync.WaitGroup
-	drain.Go(func() { said = drainStderr(p.stderr) })
+	var watchers sync.WaitGroup
+	watchers.Go(func() { said = drainStderr(p.stderr) })
+	running, exited := context.WithCancel(ctx)
+	if b.slot != nil {
+		watchers.Go(func() {
+			if err := b.slot.watch(running, p.page); err != nil {
+				abort(err)
+			}
+		})
+	}
 	err = use(p)
+	exited()
 	_ = p.Kill() // it has nothing more to do
 	state, _ := p.Wait()
-	drain.Wait()
+	watchers.Wait()
 	_, refused := errors.AsType[refusal](err)
 	switch {
 	case err == nil || refused:
 		return err
-	case errors.Is(context.Cause(ctx), errImportTime):
-		return errImportTime
+	case errors.Is(context.Cause(ctx), errImportTime), errors.Is(context.Cause(ctx), errManySleep):
+		return context.Cause(ctx)
 	case ctx.Err() != nil:
 		return ErrClosed
 	}
@@ -290,11 +300,16 @@ var errStaleCode = errors.New("the compiled code cannot be loaded")
 
 const errImportTime = refusal("importing the module takes too long: do slow work in a task, not at the top level of the module")
 
+// importLoad returns the first frame for a child that creates an image.
+func importLoad() []byte {
+	load := frame.Load{Reactor: true, Script: true, Memory: 2 * maxImport, Slack: importSlack}
+	return frame.End(load.Append(frame.Begin(nil, frame.KindLoad)))
+}
+
 // load lets a child load an archive, and returns the description of the image
 // that it has stored in out.
 func (p *proc) load(b *imageBuild, out *os.File) ([]byte, error) {
-	load := frame.Load{Reactor: true, Script: true, Memory: 2 * maxImport, Slack: importSlack}
-	text := frame.End(load.Append(frame.Begin(nil, frame.KindLoad)))
+	text := importLoad()
 	for _, s := range b.from {
 		if err := p.passImage(s); err != nil {
 			return nil, err

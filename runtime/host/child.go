@@ -43,6 +43,8 @@ type child struct {
 	expected int64 // memory that was reserved when it became busy, in bytes
 	loaded   int64 // resident memory in bytes after it had loaded its module; 0 before that
 
+	idleUsage idleUsage
+
 	// sent lists the unanswered jobs in order. The first one has the number
 	// first. A recalled job leaves a nil.
 	sent  []*job

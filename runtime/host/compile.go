@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/turns"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	languages "github.com/windrow-dev/windrow/runtime/language"
@@ -34,14 +35,14 @@ type compiler struct {
 	cancel  context.CancelFunc
 	turns   chan struct{} // limits concurrent compilations of modules
 	own     chan struct{} // the same for language runtimes and the shell, so that modules need not wait for them
-	imports chan struct{} // limits concurrent imports of script modules
+	imports importSlots
 	cache   *diskCache
 	key     *imageKey
 	work    sync.WaitGroup
 	link    func(from, to string) error // os.Link, except in tests
 
-	namespaces namespaceTurns
-	refused    refusals // of imports
+	namespaces *turns.Table // each compiles or imports one module at a time
+	refused    refusals     // of imports
 
 	mu        sync.Mutex
 	running   map[string]*compilation
@@ -78,9 +79,10 @@ func IsModuleFault(err error) bool {
 const compilesAtOnce = 1
 
 // importsAtOnce returns the maximum number of concurrent imports. Each can need a
-// core and maxImport. All together get as much memory as the attempts.
+// core and maxImport. All together get as much memory as the attempts. But there are at least two:
+// a namespace imports one module at a time, so it can never take all.
 func importsAtOnce(c *Config, cores int) int {
-	return int(max(1, min(c.Memory/maxImport, int64(cores))))
+	return int(max(2, min(c.Memory/maxImport, int64(cores))))
 }
 
 // tmpPrefix is the prefix of incomplete directories.
@@ -89,10 +91,10 @@ const tmpPrefix = "tmp-"
 func newCompiler(h *Host) *compiler {
 	c := &compiler{
 		h: h, turns: make(chan struct{}, compilesAtOnce), own: make(chan struct{}, compilesAtOnce),
-		imports: make(chan struct{}, importsAtOnce(&h.cfg, runtime.NumCPU())),
+		imports: newImportSlots(importsAtOnce(&h.cfg, runtime.NumCPU())),
 		running: map[string]*compilation{}, languages: map[string]*language{}, renewed: map[string]bool{}, key: newImageKey(),
 		cache: &diskCache{dir: h.cfg.CacheDir, max: h.cfg.CacheSize, uses: map[string]*directoryUse{}}, link: os.Link,
-		namespaces: namespaceTurns{turns: map[string]*namespaceTurn{}}, refused: refusals{recent: map[string]recentRefusal{}},
+		namespaces: turns.New(1), refused: refusals{recent: map[string]recentRefusal{}},
 		otherSDKs: map[string]*languages.Runtime{},
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -207,9 +209,9 @@ func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) 
 			markUsed(filepath.Join(dir, frame.ModuleFile))
 			return nil
 		}
-		release, err := c.namespaces.take(c.ctx, m.Namespace)
+		release, err := c.namespaces.Take(c.ctx, m.Namespace)
 		if err != nil {
-			return err
+			return ErrClosed
 		}
 		defer release()
 		defer c.trimCache()
@@ -446,6 +448,9 @@ func drainStderr(r io.Reader) []byte {
 // allocate memory.
 func outOfMemory(stderr []byte) bool {
 	s := string(stderr)
+	if strings.HasPrefix(s, frame.MissingLayer) {
+		return false
+	}
 	return strings.Contains(s, "out of memory") || strings.Contains(s, "cannot allocate memory")
 }
 

@@ -106,6 +106,11 @@ func (l *loop) requeueOrFail(m *module, c *child, back []*job, hit bool, reason 
 		default:
 		}
 	}
+	for _, j := range back {
+		if j.a.OnRestart != nil {
+			j.a.OnRestart()
+		}
+	}
 	l.requeue(m, back)
 	switch {
 	case !c.ready:

@@ -220,6 +220,8 @@ type Attempt struct {
 	// run. It is not called for an attempt that ends sooner. It is called like
 	// OnLog, and again if the attempt runs again.
 	OnBegin func(at time.Time)
+	// OnRestart is called if the attempt has lost its sandbox, and starts from its beginning in another one. It must not block.
+	OnRestart func()
 	// OnHostCall handles host calls that need the cluster. The attempt waits
 	// until reply is called. To refuse the call, pass a negative code and a
 	// message. It is called like OnLog. If it is nil, all such calls are
@@ -244,6 +246,9 @@ type Result struct {
 
 	claim *claim // memory of a large result
 }
+
+// IsLarge reports whether the result takes memory of Config.Outputs, for which those of other attempts may wait.
+func (r *Result) IsLarge() bool { return r.claim != nil }
 
 // Hold keeps the memory of a large result reserved in Config.Outputs until
 // release is called. Only done can call Hold. Without Hold, a large result that

@@ -97,6 +97,14 @@ func (h *hostile) play(script string, attempts []frame.Attempt) {
 	case "seq":
 		ok.Seq = 99
 		h.answer(ok)
+	case "spin": // after its result
+		h.answer(ok)
+		for {
+			runtime.Gosched()
+		}
+	case "grow": // after its result
+		h.answer(ok)
+		defer runtime.KeepAlive(slices.Repeat([]byte{1}, 2*maxGrowth))
 	case "twice":
 		h.answer(ok, ok)
 	case "early":

@@ -119,8 +119,11 @@ func (c *compiler) openLanguage(dir string) *language {
 }
 
 // forgetLanguage deletes a compiled language runtime with which a child failed to
-// start.
+// start. All namespaces share the runtime, so it stays if only libraries are at fault.
 func (c *compiler) forgetLanguage(l *language) {
+	if l.libraries != "" && c.forgetLibraries(l) {
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if known := c.languages[l.own]; known == nil || known.id != l.id {

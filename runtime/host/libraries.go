@@ -243,6 +243,42 @@ func (c *compiler) withLibraries(l *language, names []string, held *lease) (*lan
 	})
 }
 
+// forgetLibraries deletes the libraries of a language runtime that do not load, and the links to them. It returns false if
+// the fault is elsewhere.
+func (c *compiler) forgetLibraries(l *language) bool {
+	names, digests := strings.Fields(l.libraries), strings.Fields(l.wasm)[1:]
+	failed, err := c.tryLibraries(l.dir, len(names))
+	runtimeMayWork := len(failed) > 0 || err != nil && hasFile(l.own, frame.ModuleFile)
+	if !runtimeMayWork {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, number := range failed {
+		c.forgetWasm([]string{digests[number]}, names[number])
+	}
+	_ = os.RemoveAll(l.dir) // the next failure tries again
+	return true
+}
+
+// tryLibraries lets a child load a directory with n libraries, and returns the numbers of those that fail. No guest runs in it.
+func (c *compiler) tryLibraries(dir string, n int) (failed []int, err error) {
+	err = c.withChild(&imageBuild{code: dir, within: c.h.cfg.patience}, func(p *proc) error {
+		if _, err := p.toChild.Write(importLoad()); err != nil {
+			return err
+		}
+		kind, body, err := frame.NewReader(p.fromChild, true).Next(frame.SoftFrame)
+		if err == nil && kind == frame.KindFailed {
+			failed, err = frame.DecodeFailedLibraries(body, n)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return failed, nil
+}
+
 // linkCode adds links to the compiled code in a directory to another one, in which frame.ModuleFile has the name moduleFile.
 func (c *compiler) linkCode(from, to, moduleFile string) error {
 	if err := c.linkOrCopy(filepath.Join(from, frame.ModuleFile), filepath.Join(to, moduleFile)); err != nil {

@@ -17,8 +17,8 @@ const (
 
 // loop is the goroutine that owns all jobs and children. Other goroutines send
 // it events through the inbox, and it never waits for them. While there is
-// work, a timer wakes it to check status pages, deadlines and memory. An idle
-// host sleeps.
+// work, a timer wakes it to check status pages, deadlines and memory. A host
+// without children sleeps.
 type loop struct {
 	h              *Host
 	concurrency    int
@@ -35,6 +35,7 @@ type loop struct {
 	ticking bool
 	soonest int64            // earliest deadline of the running attempts at the last tick; 0 if there is none
 	sweep   <-chan time.Time // fires when it is time for retireSpare; nil while the host sleeps
+	idle    <-chan time.Time // the same for watchIdle
 	closing *closing
 	spare   []event // events of the previous round, whose memory is reused
 }
@@ -90,6 +91,9 @@ func (l *loop) run() {
 			l.ticking = false
 			l.now = frame.Now()
 			l.tick()
+		case <-l.idle:
+			l.idle = nil
+			l.watchIdle()
 		case <-l.sweep:
 			l.sweep = nil
 			l.now = frame.Now()
@@ -105,6 +109,9 @@ func (l *loop) run() {
 func (l *loop) arm() {
 	if l.jobs == 0 {
 		l.h.waiting.Store(0)
+	}
+	if l.idle == nil && len(l.children) > 0 {
+		l.idle = time.After(watchIdleEvery)
 	}
 	if l.ticking || l.jobs == 0 && l.starting == 0 {
 		return

@@ -208,5 +208,5 @@ func (c *child) memoryUse() int64 {
 	if c.language != nil {
 		all -= files
 	}
-	return all
+	return all + int64(len(c.kept.text)) // the host holds these for it
 }

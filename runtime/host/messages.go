@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"strconv"
 	"time"
 
@@ -245,3 +246,13 @@ func (c *child) lastProgress(j *job, seq uint64) {
 
 // truncatedTag starts each notice that a part of a log is missing. The web UI looks for it, so only the rest of a notice may change.
 const truncatedTag = "[windrow:truncated]"
+
+// LogGap returns the place of the notices that stand for the missing part of a log, if there are any.
+func LogGap(log []byte) (start, end int, found bool) {
+	tag := []byte("\n" + truncatedTag)
+	if start = bytes.Index(log, tag); start < 0 {
+		return 0, 0, false
+	}
+	_, after, _ := bytes.Cut(log[bytes.LastIndex(log, tag)+1:], []byte{'\n'})
+	return start, len(log) - len(after), true
+}

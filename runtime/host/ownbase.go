@@ -69,12 +69,11 @@ func (c *compiler) createOwnBase(m *Module, shared *language, dir string) error 
 	if err = errors.Join(err, c.h.cfg.CheckDisk()); err != nil {
 		return err
 	}
-	select {
-	case c.imports <- struct{}{}:
-		defer func() { <-c.imports }()
-	case <-c.ctx.Done():
-		return ErrClosed
+	slot, err := c.imports.take(c.ctx)
+	if err != nil {
+		return err
 	}
+	defer slot.release()
 	return c.inTemporary(func(tmp string) error {
 		if err := c.buildBase(l, shared.dir, tmp); err != nil {
 			if errors.Is(err, os.ErrNotExist) { // the runtime is damaged

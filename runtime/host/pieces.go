@@ -3,6 +3,7 @@ package host
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"maps"
 	"sync"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/durable/recordkey"
 )
 
@@ -124,7 +126,7 @@ type recentResult[T any] struct {
 	done      chan struct{}
 	value     T
 	err       error
-	abandoned bool // the caller that did the work has given up
+	abandoned bool // the caller that did the work has given up, or its namespace has no room
 }
 
 // expired asks both clocks, because the monotonic one stops while a machine is suspended.
@@ -161,7 +163,8 @@ func (c *recent[T]) get(ctx context.Context, key recordkey.Ring, name string, wo
 	defer close(r.done)
 	r.value, r.err = work()
 	if r.err != nil {
-		r.abandoned = ctx.Err() != nil
+		_, refused := errors.AsType[*queue.PermanentError](r.err)
+		r.abandoned = ctx.Err() != nil || refused
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		delete(c.results, id)

@@ -24,17 +24,9 @@ const maxClockGap = int64(24 * time.Hour / time.Millisecond)
 // child has already validated it, so an error means that the child broke the protocol. Child runs must be
 // newer than since, in nanoseconds since 1970.
 func readRequests(b []byte, hasRecord bool, since int64, o *queue.Outcome) error {
-	var asks frame.Requests
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&asks); err != nil {
+	asks, err := decodeRequests(b)
+	if err != nil {
 		return err
-	}
-	if !json.Valid(b) || !utf8.Valid(b) {
-		return fmt.Errorf("the canvases are not valid JSON")
-	}
-	if len(asks.Children) > queue.MaxChildren || len(asks.State) > frame.MaxRequests {
-		return errors.New("too many children, or too much state")
 	}
 	if !slices.Contains([]string{"", queue.ErrRevoked, queue.ErrTimeout}, asks.Interruption) {
 		return errors.New("unknown cause of a cancellation")
@@ -55,6 +47,65 @@ func readRequests(b []byte, hasRecord bool, since int64, o *queue.Outcome) error
 	o.Children, o.Defer, o.State = children, wait, state
 	o.Interruption = asks.Interruption
 	return nil
+}
+
+// maxDeferral limits a deferral as JSON, in bytes. Escapes make it longer than what the guest has passed.
+const maxDeferral = 4 * frame.MaxRequests
+
+// decodeRequests checks the size of each list before it decodes it, because an entry of three bytes needs many more in memory.
+func decodeRequests(b []byte) (asks frame.Requests, err error) {
+	if !json.Valid(b) || !utf8.Valid(b) {
+		return asks, errors.New("the canvases are not valid JSON")
+	}
+	d := json.NewDecoder(bytes.NewReader(b))
+	d.DisallowUnknownFields()
+	if first, _ := d.Token(); first != json.Delim('{') { // valid JSON has no invalid tokens
+		return asks, errors.New("the requests are not an object")
+	}
+	var deferral json.RawMessage
+	members := map[json.Token]func() error{
+		"children":     func() (err error) { asks.Children, err = decodeChildren(d); return err },
+		"defer":        func() error { return d.Decode(&deferral) },
+		"state":        func() error { return d.Decode(&asks.State) },
+		"interruption": func() error { return d.Decode(&asks.Interruption) },
+	}
+	for d.More() {
+		name, _ := d.Token()
+		decode := members[name]
+		if decode == nil {
+			return asks, fmt.Errorf("unknown or repeated member %.64q", name)
+		}
+		delete(members, name)
+		if err := decode(); err != nil {
+			return asks, err
+		}
+	}
+	if len(asks.State) > frame.MaxRequests || len(deferral) > maxDeferral {
+		return asks, errors.New("too much state")
+	}
+	if deferral != nil {
+		err = json.Unmarshal(deferral, &asks.Defer)
+	}
+	return asks, err
+}
+
+// decodeChildren reads a list of child runs. With an error, it returns those before it.
+func decodeChildren(d *json.Decoder) (children []frame.ChildRun, err error) {
+	if first, _ := d.Token(); first != json.Delim('[') {
+		return nil, errors.New("the children are not a list")
+	}
+	for d.More() {
+		if len(children) == queue.MaxChildren {
+			return children, errors.New("too many children")
+		}
+		var c frame.ChildRun
+		if err := d.Decode(&c); err != nil {
+			return children, err
+		}
+		children = append(children, c)
+	}
+	_, err = d.Token()
+	return children, err
 }
 
 func readState(b []byte) (list []queue.StateChange, err error) {
@@ -84,7 +135,7 @@ func readRuns(asks *frame.Requests, since, started int64) ([]queue.ChildRun, *qu
 		if err != nil || !freshRun(id, since, started) || made[id] {
 			return nil, nil, fmt.Errorf("run %d has an invalid id %.64q: use a new UUID", i, c.ID)
 		}
-		if len(c.Canvas) == 0 || c.Canvas[0] != '{' {
+		if len(c.Canvas) == 0 || c.Canvas[0] != '{' || !utf8.Valid(c.Canvas) {
 			return nil, nil, fmt.Errorf("run %d has no canvas", i)
 		}
 		made[id] = true
@@ -138,19 +189,12 @@ func (k *keptChildren) add(seq uint64, piece []byte) bool {
 
 // of returns the children of a killed attempt. The text can end in the middle of one, whose commit has not begun.
 func (k *keptChildren) of(seq uint64, a *Attempt, started int64) []queue.ChildRun {
-	d := json.NewDecoder(bytes.NewReader(k.text))
-	if _, err := d.Token(); err != nil || k.seq != seq {
+	if k.seq != seq {
 		return nil
 	}
 	var asks frame.Requests
-	for len(asks.Children) < queue.MaxChildren {
-		var c frame.ChildRun
-		if d.Decode(&c) != nil || !utf8.Valid(c.Canvas) {
-			break
-		}
-		asks.Children = append(asks.Children, c)
-	}
-	children, _, _ := readRuns(&asks, oldestChild(a, started), started) // only a hostile sandbox sends invalid ones
+	asks.Children, _ = decodeChildren(json.NewDecoder(bytes.NewReader(k.text))) // the list has no end
+	children, _, _ := readRuns(&asks, oldestChild(a, started), started)         // only a hostile sandbox sends invalid ones
 	return children
 }
 

@@ -97,3 +97,22 @@ func TestKeptChildren_surviveAKillAtAnyByte(t *testing.T) {
 		t.Errorf("the next attempt has %v", other)
 	}
 }
+
+// FuzzResult_isBounded fills the parts of a result that the host decodes.
+func FuzzResult_isBounded(f *testing.F) {
+	for _, text := range []string{`{"children":[«{},»{}]}`, `{«"children":[{}],»"state":[]}`, `{"defer":{"wait":[«"",»""]}}`,
+		`{"defer":{"signals":[«"",»""]}}`, `{"state":[«{},»{}]}`, `{"«a»":1}`, `«[»`, `«{},»`} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		const size = 2 << 20
+		b := []byte(peakmem.Inflate(text, size))
+		peakmem.CheckWithin(t, 10*size, 20*time.Second, func() {
+			outcome(&Attempt{}, &frame.Result{Exit: frame.ExitFail, Requests: b, Message: b[:min(len(b), frame.MaxMessage)]})
+			outcome(&Attempt{MaxOutput: size}, &frame.Result{Exit: frame.ExitOK, Output: b})
+			var kept keptChildren
+			kept.add(1, b)
+			kept.of(1, &Attempt{}, madeAt)
+		})
+	})
+}

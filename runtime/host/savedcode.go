@@ -144,9 +144,9 @@ func (c *compiler) compileSaved(wasm io.Reader, digest, kind, namespace string) 
 	if kind == frame.ArgLibrary {
 		turns = c.turns
 	}
-	release, err := c.namespaces.take(c.ctx, namespace)
+	release, err := c.namespaces.Take(c.ctx, namespace)
 	if err != nil {
-		return err
+		return ErrClosed
 	}
 	defer release()
 	return c.once(c.ctx, dir, func() error {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -27,6 +28,7 @@ type spawner struct {
 	mark       string // last argument of every child, by which sweep finds it
 	binary     *os.File
 	isolation  isolation
+	required   []string // arguments that name the layers which the probe had
 	todo       chan func()
 	once       sync.Once
 	ended      chan struct{}
@@ -133,7 +135,7 @@ func (s *spawner) startHere(sp *spec) (_ *proc, err error) {
 		Dir:   workingDirectory(sp.dir),
 		Sys:   s.isolation.attr(sp.compile),
 	}
-	argv := append(append([]string{filepath.Base(s.executable)}, sp.args...), s.mark)
+	argv := slices.Concat([]string{filepath.Base(s.executable)}, sp.args, s.required, []string{s.mark})
 	err = withMapping(func() error {
 		p.Process, err = os.StartProcess(s.path(), argv, attr)
 		return err
@@ -240,7 +242,7 @@ func (p *proc) close() {
 }
 
 // probe finds the strongest isolation that works, and returns the names of all
-// protection layers.
+// protection layers. No later child runs with fewer.
 func (s *spawner) probe(args []string) ([]string, error) {
 	if err := s.openBinary(); err != nil {
 		return nil, err
@@ -249,6 +251,9 @@ func (s *spawner) probe(args []string) ([]string, error) {
 	for _, s.isolation = range isolations() {
 		layers, err := s.probeOnce(args)
 		if err == nil {
+			for _, name := range layers {
+				s.required = append(s.required, frame.ArgLayer+name)
+			}
 			return append(s.isolation.layers, layers...), nil
 		}
 		if first == nil {

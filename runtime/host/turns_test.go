@@ -11,7 +11,7 @@ import (
 func TestImports_waitOnlyForTheirNamespace(t *testing.T) {
 	h := newHost(t, withScripts)
 	state(t, h, program(t, "one"), "one", "few") // the language runtime is ready
-	release, err := h.compiler.namespaces.take(t.Context(), "busy")
+	release, err := h.compiler.namespaces.Take(t.Context(), "busy")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestImports_waitOnlyForTheirNamespace(t *testing.T) {
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Error(err)
 	}
-	if n := len(h.compiler.namespaces.turns); n > 0 {
+	if n := h.compiler.namespaces.Len(); n > 0 {
 		t.Errorf("%d namespaces remain", n)
 	}
 }
@@ -68,7 +68,7 @@ func TestImports_refusalsAreRemembered(t *testing.T) {
 }
 
 func TestImportsAtOnce(t *testing.T) {
-	for memory, want := range map[int64]int{256 << 20: 1, 1600 << 20: 3, 1 << 40: 8} {
+	for memory, want := range map[int64]int{256 << 20: 2, 1600 << 20: 3, 1 << 40: 8} {
 		if got := importsAtOnce(&Config{Memory: memory}, 8); got != want {
 			t.Errorf("%d bytes: got %d", memory, got)
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // forCeleryAndAirflow are the operations with which the Python package provides features of Celery and Airflow. The Go SDK has none of these.
-var forCeleryAndAirflow = []string{"OpAPI", "OpRuns", "OpSteps", "OpResult", "OpTrigger", "OpSetVariable", "OpShared", "OpShare", "OpRefuse", "OpResolve"}
+var forCeleryAndAirflow = []string{"OpAPI", "OpRuns", "OpSteps", "OpResult", "OpTrigger", "OpSetVariable", "OpShared", "OpShare", "OpRefuse", "OpResolve", "OpMask"}
 
 // TestHostCalls_areHandledEverywhere verifies that each operation in sdk/abi is
 // known to every part of the program that must handle it.

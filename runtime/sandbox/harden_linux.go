@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -33,22 +34,25 @@ const (
 	LayerNice        = "nice"
 )
 
-// layer is one protection layer. If one fails, the others are still created.
-// The child reports those that work, and the parent decides whether they are
-// sufficient.
+// layer is one protection layer.
 type layer struct {
 	name string
 	up   func() error
 }
 
+// applyLayers creates layers, and returns the names of those that work. The first child of a node only finds out which
+// these are. All later ones have them in their arguments, and exit here if one fails, before they look at a tenant's code.
 func applyLayers(skip []string, layers []layer) []string {
 	var held []string
 	for _, l := range layers {
 		if slices.Contains(skip, l.name) {
 			continue
 		}
-		if l.up() == nil {
+		if err := l.up(); err == nil {
 			held = append(held, l.name)
+		} else if slices.Contains(os.Args, frame.ArgLayer+l.name) {
+			fmt.Fprintf(os.Stderr, "%s%s: %v\n", frame.MissingLayer, l.name, err)
+			os.Exit(frame.ExitNodeFault)
 		}
 	}
 	return held

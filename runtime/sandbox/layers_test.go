@@ -133,6 +133,9 @@ func layerChild(call string, skip []string) int {
 			say("call", f.call() == nil)
 		}
 	}
+	if call == "compiler" {
+		compilerEscapes()
+	}
 	if call == "terminal" {
 		_, err := unix.Open("/dev/tty", unix.O_RDWR, 0)
 		say("call", err == nil)
@@ -184,6 +187,25 @@ func escapes() {
 	say("escape mmap", err == nil)
 	_, err = unix.Mmap(-1, 0, 4096, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_SHARED)
 	say("escape shared memory", err == nil)
+}
+
+// compilerEscapes tries the calls of a compile child that older versions of Landlock do not check.
+func compilerEscapes() {
+	say("filtered", filterCalls(compileCalls()) == nil)
+	for _, mode := range []int{unix.O_RDONLY, unix.O_ACCMODE} {
+		_, err := unix.Open(os.DevNull, mode|unix.O_TRUNC, 0)
+		say("escape", !errors.Is(err, unix.EPERM))
+	}
+	for command, arg := range map[int]int{unix.F_SETOWN: os.Getpid(), unix.F_SETSIG: 0, unix.F_SETFL: unix.O_ASYNC, unix.F_SETLEASE: 0} {
+		_, err := unix.FcntlInt(0, command, arg)
+		say("escape", !errors.Is(err, unix.EPERM))
+	}
+}
+
+func TestCompileCalls_neitherTruncateNorSignal(t *testing.T) {
+	if out := runLayerChild(t, "compiler", LayerLandlock, LayerSeccomp); !strings.Contains(out, "filtered true") || strings.Contains(out, "escape true") {
+		t.Error(out)
+	}
 }
 
 func trySyscall(call uintptr) error {

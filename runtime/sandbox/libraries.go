@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,9 +19,28 @@ import (
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
+// librariesError reports that a language runtime could be loaded, but some of its libraries could not.
+type librariesError struct {
+	numbers []int
+	first   error
+}
+
+func (e *librariesError) Error() string {
+	return fmt.Sprintf("load library %d: %v", e.numbers[0], e.first)
+}
+
+// failedLibraries returns the numbers in a librariesError, or nil for another error.
+func failedLibraries(err error) []int {
+	if e, ok := errors.AsType[*librariesError](err); ok {
+		return e.numbers
+	}
+	return nil
+}
+
 // loadLibraries loads the compiled code of the libraries in a directory. The process cannot add
 // code later.
 func (e *engine) loadLibraries(ctx context.Context, dir string) error {
+	var failed librariesError
 	for number := range link.MaxLibraries {
 		outline, err := os.ReadFile(filepath.Join(dir, frame.LibraryModuleFile(number)))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -30,10 +50,17 @@ func (e *engine) loadLibraries(ctx context.Context, dir string) error {
 			return err
 		}
 		library, err := e.compile(ctx, wasm.StoredOutline(outline))
-		if err != nil {
-			return fmt.Errorf("load library %d: %w", number, err)
+		switch {
+		case isShortage(err):
+			return err
+		case err != nil:
+			failed.numbers, failed.first = append(failed.numbers, number), cmp.Or(failed.first, err)
+		default:
+			e.libraries = append(e.libraries, library)
 		}
-		e.libraries = append(e.libraries, library)
+	}
+	if failed.first != nil {
+		return &failed
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func Main(skip ...string) int {
 		return fatal(err)
 	}
 	if err != nil { // the parent compiles the module again
-		_ = out.say(frame.KindFailed, func(b []byte) []byte { return frame.AppendFailed(b, readable(err)) })
+		_ = out.say(frame.KindFailed, func(b []byte) []byte { return frame.AppendFailed(b, readable(err), failedLibraries(err)...) })
 		return 1
 	}
 	layers = append(layers, hardenAfterLoad(skip, load.Slack)...)

@@ -69,7 +69,7 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		}
 	case abi.OpKeep, abi.OpKept, abi.OpHTTP, abi.OpDescribe, abi.OpEvents, abi.OpSecret, abi.OpVariable, abi.OpPresign, abi.OpAPI, abi.OpResolve:
 		return r.ask(op, arg)
-	case abi.OpRuns, abi.OpSteps, abi.OpResult, abi.OpSetVariable, abi.OpShared, abi.OpShare, abi.OpOffer:
+	case abi.OpRuns, abi.OpSteps, abi.OpResult, abi.OpSetVariable, abi.OpShared, abi.OpShare, abi.OpOffer, abi.OpMask:
 		return r.ask(op, arg)
 	case abi.OpEmit, abi.OpTrigger: // the id makes the call safe to repeat for the node
 		return r.ask(op, append([]byte(runID(r.began).String()+"\n"), arg...))
@@ -188,10 +188,14 @@ func (r *runner) hostRead(_ context.Context, mod api.Module, stack []uint64) {
 	stack[0] = n
 }
 
-// logLine adds a line to the attempt's log.
+// logBuffer divides the sizes of the buffers in which guests collect their logs, in bytes.
+const logBuffer = 4096
+
+// logLine adds a line to the attempt's log. A full buffer ends anywhere, so it gets no line break: the worker would not
+// recognize a secret with one in its middle.
 func (r *runner) logLine(arg []byte) {
 	_, _ = r.log.Write(arg) // never fails
-	if n := len(arg); n > 0 && arg[n-1] != '\n' {
+	if n := len(arg); n%logBuffer != 0 && arg[n-1] != '\n' {
 		_, _ = r.log.Write([]byte{'\n'})
 	}
 }

@@ -78,11 +78,25 @@ func runCalls() calls {
 // executable memory, and files in the one directory that Landlock allows.
 func compileCalls() calls {
 	c := runCalls()
-	c.names = append(c.names, "mprotect", "mmap", "openat", "fstat", "newfstatat", "fstatat", "statx", "getcwd",
-		"lseek", "fcntl", "fsync", "mkdirat", "renameat", "renameat2", "unlinkat", "readlinkat", "pread64", "getdents64")
+	c.names = append(c.names, "mprotect", "mmap", "fstat", "newfstatat", "fstatat", "statx", "getcwd",
+		"lseek", "fsync", "mkdirat", "renameat", "renameat2", "unlinkat", "readlinkat", "pread64", "getdents64")
 	c.when = slices.DeleteFunc(c.when, func(n seccomp.NameWithConditions) bool {
 		return slices.Contains([]string{"mmap", "mprotect", "recvmsg"}, n.Name)
 	})
+	c.when = append(c.when, []seccomp.NameWithConditions{
+		// Before Linux 6.2, Landlock does not check O_TRUNC. So it is allowed only with O_WRONLY, which Landlock does check.
+		{Name: "openat", Conditions: seccomp.ArgumentConditions{
+			{Argument: 2, Operation: seccomp.BitsNotSet, Value: unix.O_TRUNC}}},
+		{Name: "openat", Conditions: seccomp.ArgumentConditions{
+			{Argument: 2, Operation: seccomp.BitsSet, Value: unix.O_WRONLY},
+			{Argument: 2, Operation: seccomp.BitsNotSet, Value: unix.O_RDWR}}},
+		// Package os switches O_NONBLOCK. Other commands could lock files, or send signals to other processes.
+		{Name: "fcntl", Conditions: seccomp.ArgumentConditions{
+			{Argument: 1, Operation: seccomp.Equal, Value: unix.F_GETFL}}},
+		{Name: "fcntl", Conditions: seccomp.ArgumentConditions{
+			{Argument: 1, Operation: seccomp.Equal, Value: unix.F_SETFL},
+			{Argument: 2, Operation: seccomp.BitsNotSet, Value: unix.O_ASYNC}}},
+	}...)
 	return c
 }
 

@@ -10,7 +10,7 @@ const Version = 1
 const (
 	OpOutput    int32 = 1  // sets the result and replaces an earlier one
 	OpFail      int32 = 2  // {type, message, retry, after}: fails the attempt
-	OpLog       int32 = 3  // text for the attempt's log
+	OpLog       int32 = 3  // a line for the attempt's log. A multiple of 4096 bytes counts as a full buffer, whose line the next call continues
 	OpProgress  int32 = 4  // JSON that describes the progress
 	OpRemaining int32 = 5  // returns the milliseconds until the soft time limit or the deadline, as a decimal number
 	OpSpawn     int32 = 6  // a canvas, or {workflow, params}, to run when the attempt waits or ends; returns the id of its run
@@ -53,6 +53,7 @@ const (
 	OpRefuse      int32 = 42 // {type, message}: fails the attempt for good, whatever the guest does next. Without bytes, it returns that refusal, or nothing
 	OpResolve     int32 = 43 // {host, port}: returns the addresses of a public host, or the names of a public address
 	OpCancelled   int32 = 44 // returns "revoked" or "timeout" if the running code must clean up and end; that word as the argument acknowledges it
+	OpMask        int32 = 46 // JSON: hides its strings in logs and errors; in objects, only those with names such as password
 )
 
 // Answers of CANCELLED.

@@ -8,18 +8,22 @@
 
 static struct line {
     uint32_t length;
+    bool is_rest; // of a line whose beginning has been sent
     char text[8192];
 } lines[2]; // of stdout and stderr
 
 static void send(struct line *l) {
     if (l->length)
         host_call(OP_LOG, l->text, l->length);
+    l->is_rest = l->length == sizeof l->text;
     l->length = 0;
 }
 
 void log_write(bool errors, const void *text, uint32_t length) {
     struct line *l = &lines[errors];
     const char *from = text;
+    if (lines[!errors].is_rest) // the node would not recognize a secret with other text in its middle
+        send(&lines[!errors]);
     while (length) {
         uint32_t part = sizeof l->text - l->length;
         if (part > length)
@@ -34,8 +38,9 @@ void log_write(bool errors, const void *text, uint32_t length) {
 }
 
 void log_flush(void) {
-    send(&lines[0]);
-    send(&lines[1]);
+    bool first = lines[1].is_rest;
+    send(&lines[first]);
+    send(&lines[!first]);
 }
 
 void fail(const char *format, ...) {

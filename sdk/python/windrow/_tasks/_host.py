@@ -13,6 +13,7 @@ GET, CHANGE, COMMIT, DISCARD, DESCRIBE, EMIT, EVENTS, START, SECRET, VARIABLE, E
 RUNS, STEPS, RESULT, TRIGGER, SET_VARIABLE, SHARED, SHARE, WAIT, DEBUG, REFUSE, RESOLVE = range(33, 44)
 OFFER = 45
 CANCELLED = 44
+MASK = 46
 
 # Codes of errors.
 UNKNOWN, POINTER, SIZE, SOFT, ARGUMENT, MOMENT, REFUSED = range(-1, -8, -1)
@@ -30,7 +31,7 @@ def _outside(operation: int, data: bytes = b"") -> bytes:
     """Stands in for the host if a program calls a task as an ordinary function."""
     if operation == REMAINING:
         return b"300000"
-    if operation in (LOG, PROGRESS, KEEP, KEPT, GET, CHANGE, COMMIT, EMIT, EVENTS):
+    if operation in (LOG, PROGRESS, KEEP, KEPT, GET, CHANGE, COMMIT, EMIT, EVENTS, MASK):
         return b""
     raise RuntimeError("this works only in a running task. In a test, call the task with windrow.testing.run")
 

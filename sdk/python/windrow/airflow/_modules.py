@@ -24,7 +24,7 @@ _CORE = """
     sdk.definitions.deadline sdk.definitions.decorators sdk.definitions.edges sdk.definitions.mappedoperator sdk.definitions.param
     sdk.definitions.retry_policy sdk.definitions.taskgroup sdk.definitions.template sdk.definitions.variable sdk.definitions.xcom_arg
     sdk.execution_time.callback_runner sdk.execution_time.context sdk.execution_time.macros sdk.execution_time.task_runner
-    sdk.execution_time.xcom
+    sdk.execution_time.secrets_masker sdk.execution_time.xcom
 """
 
 _TO_PROVIDERS = {

@@ -407,6 +407,8 @@ class _Host:
             return _json.encode([{"number": n, "extra": extra} for n, extra in enumerate(known, 1)])
         elif operation == _host.CANCELLED:
             pass  # only waits raise it here
+        elif operation == _host.MASK:
+            pass  # the log of a test shows secrets, too
         elif operation == _host.DISCARD:
             self.changes = {}
         else:

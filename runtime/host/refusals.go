@@ -1,50 +1,10 @@
 package host
 
 import (
-	"context"
 	"errors"
 	"sync"
 	"time"
 )
-
-// namespaceTurns lets each namespace compile or import one module at a time. So
-// a namespace with many modules cannot block the others.
-type namespaceTurns struct {
-	mu    sync.Mutex
-	turns map[string]*namespaceTurn
-}
-
-type namespaceTurn struct {
-	taken chan struct{} // has room for one
-	users int           // number of goroutines that have the turn or wait for it
-}
-
-// take waits for the turn of a namespace. The caller must call release.
-func (n *namespaceTurns) take(ctx context.Context, namespace string) (release func(), err error) {
-	n.mu.Lock()
-	t := n.turns[namespace]
-	if t == nil {
-		t = &namespaceTurn{taken: make(chan struct{}, 1)}
-		n.turns[namespace] = t
-	}
-	t.users++
-	n.mu.Unlock()
-	leave := func() {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		t.users--
-		if t.users == 0 {
-			delete(n.turns, namespace)
-		}
-	}
-	select {
-	case t.taken <- struct{}{}:
-		return func() { <-t.taken; leave() }, nil
-	case <-ctx.Done():
-		leave()
-		return nil, ErrClosed
-	}
-}
 
 // errUnwanted ends a compilation or import before it starts, because all of its
 // callers have given up.
