@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
+	"github.com/windrow-dev/windrow/api/keyvalue"
 	"github.com/windrow-dev/windrow/api/reference"
 	"github.com/windrow-dev/windrow/internal/refusal"
 	"github.com/windrow-dev/windrow/sdk/wire"
@@ -49,14 +51,20 @@ func (s *Server) ForTasks() *TaskAPI {
 	return &TaskAPI{app.Handler()}
 }
 
-// namespaceKey is the key of the task's namespace among the values of a request.
-type namespaceKey struct{}
+// Keys among the values of a request.
+type (
+	namespaceKey struct{} // the namespace of the task
+	attemptKey   struct{} // a context that ends with its attempt
+)
 
 // enterAsTask limits a request to the namespace of its task.
 func enterAsTask(c *fiber.Ctx) (err error) {
 	defer catch(&err)
-	if strings.HasPrefix(c.Path(), "/v1/state") && c.Query("task") != "" {
-		return refusal.New(wire.CodeForbidden, "tasks can only use shared keys here: remove ?task=")
+	if task := c.Query("task"); strings.HasPrefix(c.Path(), "/v1/state") && task != "" && task != keyvalue.ResultsScope {
+		return refusal.New(wire.CodeForbidden, "tasks can only use shared keys and those of %s here: remove ?task=", keyvalue.ResultsScope)
+	}
+	if ctx, ok := c.Locals(attemptKey{}).(context.Context); ok {
+		c.SetUserContext(ctx)
 	}
 	namespace, _ := c.Locals(namespaceKey{}).(string)
 	grant := auth.Grant{Role: "task", Rights: auth.Read | auth.Submit | auth.Operate, Namespaces: []string{namespace}}
@@ -65,8 +73,8 @@ func enterAsTask(c *fiber.Ctx) (err error) {
 }
 
 // Call performs a request in a namespace. The body is JSON or empty. The error reports a response above 2 MiB.
-// For some minutes, a POST with the same idempotency key has no further effect.
-func (a *TaskAPI) Call(namespace, key, method, target string, body []byte) (status int, response []byte, err error) {
+// For some minutes, a POST with the same idempotency key has no further effect. A wait for a task or a run ends with ctx.
+func (a *TaskAPI) Call(ctx context.Context, namespace, key, method, target string, body []byte) (status int, response []byte, err error) {
 	var c fasthttp.RequestCtx
 	conn, _ := net.Pipe() // it carries nothing, but handlers set its deadlines
 	defer conn.Close()
@@ -78,6 +86,7 @@ func (a *TaskAPI) Call(namespace, key, method, target string, body []byte) (stat
 	c.Request.Header.Set(wire.HeaderKeyTTL, "5m")
 	c.Request.SetBodyStream(bytes.NewReader(body), len(body))
 	c.SetUserValue(namespaceKey{}, namespace)
+	c.SetUserValue(attemptKey{}, ctx)
 	a.handle(&c)
 	defer c.Response.Reset() // closes the files of a stream
 	if c.Response.StatusCode() == fiber.StatusNoContent {

@@ -146,7 +146,7 @@ func TestHostCalls_delayedDuplicatesChangeNothing(t *testing.T) {
 	n.Start()
 	a := p.start(t, n.Client())
 	task, _ := n.Server().Machine().Task(a.ID)
-	const increment = "POST /v1/state\n" + `{"changes":[{"key":"celery-n","add":1}]}`
+	const increment = "POST /v1/state?task=windrow.results\n" + `{"changes":[{"key":"n","add":1}]}`
 	for i, x := range []struct {
 		write, read int32
 		calls       []string
@@ -154,7 +154,7 @@ func TestHostCalls_delayedDuplicatesChangeNothing(t *testing.T) {
 	}{
 		{abi.OpKeep, abi.OpKept, []string{"1", "2"}, "", "2"},
 		{abi.OpSetVariable, abi.OpVariable, []string{`{"name":"v","value":1}`, `{"name":"v"}`, `{"name":"v","value":2}`}, "v", "2"},
-		{abi.OpAPI, abi.OpAPI, []string{increment, increment}, "GET /v1/state/celery-n", `"value":2`},
+		{abi.OpAPI, abi.OpAPI, []string{increment, increment}, "GET /v1/state/n?task=windrow.results", `"value":2`},
 	} {
 		for _, calls := range [][]string{x.calls, x.calls[:len(x.calls)-1]} {
 			for j, data := range calls {

@@ -230,6 +230,7 @@ func (req *Request) TakeLong() { req.startTime(req.service.Timeouts.Upload) }
 func (req *Request) AwaitEnd(wait func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(req.service.Running, req.Wait)
 	defer cancel()
+	defer context.AfterFunc(req.HTTP.UserContext(), cancel)() // the request of a task ends with its attempt
 	req.decoded.Free()
 	token := req.TokenCheck()
 	token.Watch(ctx, cancel)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/windrow-dev/windrow/api/auth"
 	"github.com/windrow-dev/windrow/api/endpoint"
@@ -50,8 +49,9 @@ func (h *Handlers) remove(req *endpoint.Request) error {
 	return req.SendNothing()
 }
 
-// celeryPrefix starts the shared keys of Celery's result backend. Programs that submit tasks write them.
-const celeryPrefix = "celery-"
+// ResultsScope takes the place of a task's name for the keys in which clients keep track of their calls, as Celery's result
+// backend does. The right to submit tasks is enough to change them, so they are apart from all keys on which tasks rely.
+const ResultsScope = queue.Builtin + ".results"
 
 // change changes several keys, all or none.
 func (h *Handlers) change(req *endpoint.Request) error {
@@ -63,7 +63,7 @@ func (h *Handlers) change(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if task != "" || len(ask.Changes) == 0 || slices.ContainsFunc(ask.Changes, func(c wire.StateChange) bool { return !strings.HasPrefix(c.Key, celeryPrefix) }) {
+	if task != ResultsScope || slices.ContainsFunc(ask.Changes, func(c wire.StateChange) bool { return c.Shared }) {
 		if err := req.Authorize(auth.Configure); err != nil {
 			return err
 		}

@@ -15,8 +15,8 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged, Query: append([]string{"state_task", "prefix"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "A page of keys. Values above 1 KiB are left out.", endpoint.Of[wire.List[wire.StateEntry]]())},
 		{Method: "POST", Path: "/v1/state", Do: h.change, Tag: "state", Needs: auth.Submit, Summary: "Change several state keys",
-			About: "Either all changes take effect or none. The right submit is enough for shared keys that start with celery-, " +
-				"which belong to Celery's results. All other keys need the right configure.",
+			About: "Either all changes take effect or none. The right submit is enough for the keys of ?task=" + ResultsScope +
+				", in which clients keep track of their calls. All other keys need the right configure.",
 			Traits: endpoint.Frequent | endpoint.Writes | endpoint.Idempotent | endpoint.Namespaced, Query: []string{"state_task"},
 			Body: endpoint.Of[wire.StateTransaction]().WithExample(endpoint.Object{"changes": []endpoint.Object{{"key": "orders", "add": 1},
 				{"key": "last_order", "value": "A-17"}}}),

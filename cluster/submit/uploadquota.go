@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -20,6 +21,7 @@ import (
 type UploadQuota struct {
 	quotas    Quotas
 	ledger    uploadLedger
+	recent    recentBlobs
 	elsewhere func(ctx context.Context, namespace, digest string) bool // see Config.UploadedElsewhere
 }
 
@@ -27,12 +29,40 @@ type UploadQuota struct {
 func (u *UploadQuota) CheckUpload(namespace string) error {
 	v := u.quotas.Namespace(namespace)
 	limit, used := v.Limits.Of(command.QuotaBytes), v.Used[command.QuotaBytes]
-	if limit == 0 || u.ledger.isBelow(namespace, limit-used, time.Now(), u.countedIn(namespace)) {
+	if limit == 0 {
+		return nil
+	}
+	if u.ledger.isBelow(namespace, limit-used, time.Now(), u.countedIn(namespace)) {
+		if u.recent.total(namespace, time.Now()) >= hardLimit(limit) {
+			return storedTooMuch(namespace, limit)
+		}
 		return nil
 	}
 	return refusal.New(wire.CodeQuota, "quota %s of namespace %q is used up: %d of %d are used, unused uploads of the last hour not included: "+
 		"delete finished tasks, or raise the quota with: windrow namespace set %s --quota %s=N",
 		command.QuotaBytes, namespace, used, limit, namespace, command.QuotaBytes)
+}
+
+// hardLimit returns the bytes at which even running tasks can store nothing more. The quota itself stops only new work, so that
+// accepted tasks can finish. The limit applies to what a namespace refers to, and to what it has stored in the last hour.
+func hardLimit(quota int64) int64 { return 2 * min(quota, math.MaxInt64/2) }
+
+func storedTooMuch(namespace string, quota int64) error {
+	return refusal.New(wire.CodeQuota, "namespace %q would store more than twice its quota %s of %d, with the values of failed and deleted tasks, "+
+		"which stay for an hour: store less, or raise the quota with: windrow namespace set %[1]s --quota %[2]s=N", namespace, command.QuotaBytes, quota)
+}
+
+// Reserve counts a blob that a worker is about to store for an attempt, or refuses it. digest is empty if it is not known yet.
+func (u *UploadQuota) Reserve(namespace, digest string, size int64) error {
+	v := u.quotas.Namespace(namespace)
+	quota := v.Limits.Of(command.QuotaBytes)
+	if quota == 0 || u.quotas.BlobCounted(namespace, digest) {
+		return nil
+	}
+	if limit := hardLimit(quota); size > limit-v.Used[command.QuotaBytes] || !u.recent.add(namespace, digest, size, limit, time.Now()) {
+		return storedTooMuch(namespace, quota)
+	}
+	return nil
 }
 
 // Admit is CheckUpload for one blob. It accepts a blob that already exists, such as that of a
@@ -58,6 +88,7 @@ func (u *UploadQuota) Add(namespace, digest string, size int64) {
 func (u *UploadQuota) AddCopy(namespace, digest string, size int64) {
 	if !u.quotas.BlobCounted(namespace, digest) {
 		u.ledger.add(namespace, digest, size, time.Now(), u.countedIn(namespace))
+		u.recent.add(namespace, digest, size, math.MaxInt64, time.Now()) // it is stored already
 	}
 }
 

@@ -68,3 +68,20 @@ func TestWorkerUploads_areLimitedWhileNothingUsesThem(t *testing.T) {
 		t.Errorf("others: %v", err)
 	}
 }
+
+func TestRecentBlobs_countForAnHour(t *testing.T) {
+	const size = leastRemembered
+	var r recentBlobs
+	for i, c := range []struct {
+		minute            int64
+		namespace, digest string
+		want              bool
+	}{
+		{0, "n", "a", true}, {0, "n", "", true}, {0, "n", "", false}, {0, "other", "b", true},
+		{30, "n", "a", true}, {60, "n", "b", false}, {70, "n", "b", true}, {70, "n", "c", false}, {100, "n", "c", true},
+	} {
+		if got := r.add(c.namespace, c.digest, size, 2*size, time.Unix(60*c.minute, 0)); got != c.want {
+			t.Errorf("step %d: %v", i, got)
+		}
+	}
+}

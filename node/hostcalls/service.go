@@ -72,7 +72,8 @@ func NewService(of *server.Server, submitter *submit.Submitter, secrets *secret.
 		server:  of, secrets: secrets, tracer: tracer,
 	}
 	records := &recordCalls{clusterCalls: s.cluster, Peers: peers}
-	s.calls = &capability.Server{Cluster: s.cluster, Settings: s.cluster, Workflows: workflowCalls{s.cluster}, API: s, Records: records}
+	s.calls = &capability.Server{Cluster: s.cluster, Settings: s.cluster, Workflows: workflowCalls{s.cluster}, API: s, Records: records,
+		Storage: s.cluster}
 	of.Net.Serve(peer.ToWorkers, callHostCall)
 	of.Net.HandleCall(callHostCall, s.serve)
 	of.Net.HandleCall(callRecordKey, records.serveKey)
@@ -112,6 +113,9 @@ func (s *Service) answer(ctx context.Context, caller string, q *request) (capabi
 }
 
 func (s *Service) perform(ctx context.Context, caller string, q *request) (reply capability.Reply, retry bool) {
+	if q.Op == worker.OpReserve { // the blobs of a revoked attempt take space, too
+		return s.calls.Handle(ctx, &q.HostCall)
+	}
 	if err := s.checkCaller(ctx, caller, q); err != nil {
 		return capability.ReplyOf(nil, err), errors.Is(err, capability.ErrUnavailable)
 	}
@@ -156,7 +160,7 @@ func (s *Service) CallAPI(ctx context.Context, task queue.ID, fence queue.Fence,
 		return nil, capability.ErrUnavailable
 	}
 	q := requestOf(ctx)
-	status, response, err := endpoints.Call(spec.Namespace, q.Key, method, target, body)
+	status, response, err := endpoints.Call(ctx, spec.Namespace, q.Key, method, target, body)
 	switch {
 	case isOutage(status):
 		err = capability.ErrUnavailable

@@ -58,7 +58,7 @@ func (w workflowCalls) Runs(ctx context.Context, task queue.ID, fence queue.Fenc
 	}
 	var found []workflow.View
 	if q.Workflow != "" {
-		found, err = w.byDate(namespace, &q)
+		found, err = w.byDate(ctx, namespace, &q)
 	} else {
 		found, err = w.around(namespace, cmp.Or(q.ID, q.Task, task))
 	}
@@ -94,7 +94,7 @@ func (w workflowCalls) around(namespace string, id queue.ID) ([]workflow.View, e
 }
 
 // byDate returns the newest run of a workflow for each logical date that a query selects.
-func (w workflowCalls) byDate(namespace string, q *runQuery) (found []workflow.View, err error) {
+func (w workflowCalls) byDate(ctx context.Context, namespace string, q *runQuery) (found []workflow.View, err error) {
 	if _, err := w.cluster.submitter.FindWorkflow(namespace, q.Workflow, 0); err != nil {
 		return nil, nil //nolint:nilerr // it has no runs
 	}
@@ -104,7 +104,7 @@ func (w workflowCalls) byDate(namespace string, q *runQuery) (found []workflow.V
 	}
 	size := 0
 	for _, date := range dates {
-		if err != nil || len(found) >= min(max(q.Limit, 1), 100) || size > maxAnswer {
+		if err = cmp.Or(err, ctx.Err()); err != nil || len(found) >= min(max(q.Limit, 1), 100) || size > maxAnswer {
 			break
 		}
 		if !q.From.IsZero() && date < q.From.UnixNano() || !q.To.IsZero() && date > q.To.UnixNano() {

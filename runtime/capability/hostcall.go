@@ -78,6 +78,11 @@ type Records interface {
 	Save(ctx context.Context, task queue.ID, fence queue.Fence, record []byte) (series []byte, err error)
 }
 
+// Storage answers worker.OpReserve. Its error means that the worker must not store the bytes.
+type Storage interface {
+	Reserve(ctx context.Context, request []byte) error
+}
+
 // Reply is the result of a host call.
 type Reply struct {
 	Code int64  `json:"code"` // an error of the guest ABI, 0 for success
@@ -94,6 +99,7 @@ type Server struct {
 	Cluster   Cluster
 	Settings  Settings
 	Workflows Workflows
+	Storage   Storage
 	API       API
 	Records   Records
 }
@@ -145,8 +151,8 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 	case abi.OpResult:
 		data, err = s.Workflows.Result(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpTrigger:
-		id, request, _ := bytes.Cut(c.Data, []byte("\n"))
-		data, err = s.Workflows.Trigger(ctx, c.ID, c.Fence, string(id), request)
+		id, request := cutCallID(c.Data)
+		data, err = s.Workflows.Trigger(ctx, c.ID, c.Fence, id, request)
 	case abi.OpResolve:
 		data, err = s.Settings.CheckLookup(ctx, c.ID, c.Fence, c.Data)
 	case abi.OpAPI:
@@ -157,6 +163,10 @@ func (s *Server) handle(ctx context.Context, c *worker.HostCall) (reply Reply, r
 		data, err = s.Records.Key(ctx, c.ID, c.Fence)
 	case worker.OpSaveRecord:
 		data, err = s.Records.Save(ctx, c.ID, c.Fence, c.Data)
+	case worker.OpReserve:
+		if err := s.Storage.Reserve(ctx, c.Data); err != nil {
+			return Reply{Code: abi.CodeSize, Data: []byte(err.Error())}, false
+		}
 	case abi.OpGet:
 		data, err = s.readState(ctx, c)
 	case abi.OpCommit:
@@ -187,7 +197,7 @@ func ReplyOf(data []byte, err error) Reply {
 // emitAsset reports a change of an asset. The sandbox puts an id before the argument of the
 // guest, so that the node can repeat the call.
 func (s *Server) emitAsset(ctx context.Context, c *worker.HostCall) error {
-	id, data, _ := bytes.Cut(c.Data, []byte("\n"))
+	id, data := cutCallID(c.Data)
 	var asked struct {
 		Asset string          `json:"asset"`
 		Extra json.RawMessage `json:"extra"`
@@ -198,7 +208,19 @@ func (s *Server) emitAsset(ctx context.Context, c *worker.HostCall) error {
 	if len(asked.Extra) > queue.MaxInline {
 		return errors.New("extra has more than 64 KiB: store the data elsewhere, and emit its place")
 	}
-	return s.Cluster.EmitAsset(ctx, c.ID, c.Fence, string(id), asked.Asset, asked.Extra)
+	return s.Cluster.EmitAsset(ctx, c.ID, c.Fence, id, asked.Asset, asked.Extra)
+}
+
+// maxCallID limits the id that makes a call safe to repeat, in bytes. The cluster stores it.
+const maxCallID = 64
+
+// cutCallID splits the data of a call into the line with its id, and the guest's argument. Without a valid id, both are empty.
+func cutCallID(data []byte) (id string, argument []byte) {
+	line, argument, _ := bytes.Cut(data, []byte("\n"))
+	if len(line) > maxCallID {
+		return "", nil
+	}
+	return string(line), argument
 }
 
 // startRun starts a canvas and returns the id of its run. The sandbox puts the id before the
@@ -207,7 +229,7 @@ func (s *Server) startRun(ctx context.Context, c *worker.HostCall) ([]byte, erro
 	text, canvas, _ := bytes.Cut(c.Data, []byte("\n"))
 	id, err := queue.ParseID(string(text))
 	if err != nil || id != id.Run() {
-		return nil, fmt.Errorf("%q is not the id of a run", text)
+		return nil, fmt.Errorf("%.64q is not the id of a run", text)
 	}
 	return text, s.Cluster.StartRun(ctx, c.ID, c.Fence, id, canvas)
 }
@@ -245,6 +267,9 @@ func (s *Server) changeState(ctx context.Context, c *worker.HostCall) error {
 	}
 	if err := json.Unmarshal(c.Data, &asked); err != nil {
 		return err
+	}
+	if len(asked.Changes) > queue.MaxStateChanges || len(asked.ID) > maxCallID {
+		return fmt.Errorf("COMMIT accepts an id and at most %d changes", queue.MaxStateChanges)
 	}
 	for i := range asked.Changes {
 		if err := asked.Changes[i].Check(); err != nil {

@@ -10,7 +10,7 @@ import (
 
 func TestPythonLog_keepsLongLinesAndReportsMasks(t *testing.T) {
 	const job = `
-import sys
+import os
 from windrow import task
 from windrow.airflow._masking import mask_secret
 mask_secret("at the import")
@@ -18,7 +18,7 @@ mask_secret("at the import")
 def say():
     mask_secret({"in the task"}, "token")
     print("x" * 20000, end="", flush=True)
-    print("between", file=sys.stderr)
+    os.write(2, b"between\n")
 `
 	a := call(pythonModule(t, "", map[string]string{"job.py": job}), "say", `{}`)
 	var log []byte

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unicode/utf8"
 
 	"github.com/windrow-dev/windrow/internal/sharedfiles"
 	"github.com/windrow-dev/windrow/queue"
@@ -34,9 +35,18 @@ type Store interface {
 	Write(ctx context.Context, content io.Reader) (digest string, err error)
 }
 
+// Account charges the work for an attempt to its namespace.
+type Account interface {
+	// Compute calls work when it is the namespace's turn. If ctx ends before that, it returns its error.
+	Compute(ctx context.Context, work func()) error
+	// Reserve counts bytes that are about to be stored. It returns the attempt's failure if the namespace has no room for them.
+	Reserve(ctx context.Context, size int64) *queue.Error
+}
+
 // Config describes the files of one attempt.
 type Config struct {
 	Store   Store
+	Account Account
 	Shared  *queue.SharedFiles // nil unless the run shares files
 	Inputs  []queue.File
 	Outputs []string // names and patterns
@@ -53,6 +63,8 @@ type Exchange struct {
 	cfg Config
 	// unreadable is set if the store could not deliver a file. That is not the task's failure, whatever its guest reports.
 	unreadable atomic.Pointer[queue.Error]
+	// restarted is set from a call of Restart until the guest starts to read again.
+	restarted atomic.Bool
 
 	mu     sync.Mutex
 	closed bool
@@ -62,12 +74,13 @@ type Exchange struct {
 
 // received holds what the attempt has written so far.
 type received struct {
-	layer   *sink
-	output  *sink // receives the content of the last entry of files, until that is complete
-	offered bool  // the layer has ended
-	files   []queue.File
-	bytes   int64        // of files
-	failure *queue.Error // the first reason why the attempt cannot succeed
+	layer     *sink
+	layerRoom int64 // bytes that are reserved for it
+	output    *sink // receives the content of the last entry of files, until that is complete
+	offered   bool  // the layer has ended
+	files     []queue.File
+	bytes     int64        // of files
+	failure   *queue.Error // the first reason why the attempt cannot succeed
 }
 
 // pieceSize is the limit for an answer to SHARED, in bytes.
@@ -79,8 +92,11 @@ func New(cfg Config) *Exchange { return &Exchange{cfg: cfg, source: newSource(&c
 // Handles reports whether Handle performs an operation.
 func Handles(op int32) bool { return op == abi.OpShared || op == abi.OpShare || op == abi.OpOffer }
 
-// Handle performs a host call. x is nil if the attempt has no files. Problems with outputs are left to Finish, so that
-// they have the same error in all languages, and no guest can ignore them.
+// Restart announces that the host runs the attempt again from its beginning. It does not block.
+func (x *Exchange) Restart() { x.restarted.Store(true) }
+
+// Handle performs a host call. ctx ends with the attempt. x is nil if the attempt has no files.
+// Problems with outputs are left to Finish, so that they have the same error in all languages, and no guest can ignore them.
 func (x *Exchange) Handle(ctx context.Context, op int32, arg []byte) (code int64, data []byte) {
 	if x == nil {
 		return abi.CodeRefused, []byte("this task has no files: set files or outputs in its call, or share_files in its workflow")
@@ -95,18 +111,26 @@ func (x *Exchange) Handle(ctx context.Context, op int32, arg []byte) (code int64
 	case op == abi.OpOffer:
 		return 0, strconv.AppendBool(nil, x.offer(ctx, arg))
 	case x.offered || x.cfg.Shared == nil:
-		x.writeOutput(arg)
+		x.writeOutput(ctx, arg)
 		return 0, nil
 	}
 	return x.writeLayer(ctx, arg)
 }
 
-// read returns the next piece of the stream. The first call also drops what was written, because the host may run an attempt again.
+// read returns the next piece of the stream. After Restart, the first call also drops what was written. A guest cannot
+// do that by itself, because the blobs stay on the disk.
 func (x *Exchange) read(ctx context.Context, first bool) (code int64, data []byte) {
 	if first {
+		if hasWritten := x.layer != nil || x.offered; !x.restarted.Swap(false) && hasWritten {
+			x.fail(queue.ErrInvalidOutput, "the task reads its files again after it has begun to send them")
+			return abi.CodeMoment, []byte(x.failure.Message)
+		}
 		x.reset()
 	}
 	data, err := x.source.next(ctx, pieceSize)
+	if ctx.Err() != nil {
+		return abi.CodeRefused, []byte("the attempt has ended")
+	}
 	if err != nil {
 		loss := &queue.Error{Type: queue.ErrWorkerLost, Message: "the worker cannot read the files of the task: " + err.Error()}
 		x.unreadable.Store(loss)
@@ -128,16 +152,31 @@ func (x *Exchange) fail(errorType, format string, args ...any) {
 	}
 }
 
+// reserve reports whether the attempt can store more bytes.
+func (x *Exchange) reserve(ctx context.Context, size int64) bool {
+	if x.failure == nil {
+		x.failure = x.cfg.Account.Reserve(ctx, size)
+	}
+	return x.failure == nil
+}
+
 func (x *Exchange) writeLayer(ctx context.Context, piece []byte) (code int64, data []byte) {
 	if x.layer == nil {
-		x.layer = newSink(ctx, x.cfg.Store)
+		x.layer = newSink(ctx, &x.cfg)
 	}
 	if x.layer.size+int64(len(piece)) > sharedfiles.MaxLayer {
 		x.fail(queue.ErrOutputTooLarge, "the files that this attempt has written are larger than %d MiB, the limit of share_files: "+
 			"delete those that later steps do not need, or pass them on with outputs and files instead", sharedfiles.MaxLayer>>20)
 		return abi.CodeSize, []byte(x.failure.Message)
 	}
-	x.layer.write(piece, x.cfg.Secrets())
+	if size := x.layer.size + int64(len(piece)); size > x.layerRoom {
+		more := max(int64(len(piece)), x.layerRoom/4) // its size is not known, and each reservation asks a server
+		if !x.reserve(ctx, more) {
+			return 0, nil
+		}
+		x.layerRoom += more
+	}
+	x.layer.write(ctx, piece)
 	return 0, nil
 }
 
@@ -145,29 +184,42 @@ func (x *Exchange) writeLayer(ctx context.Context, piece []byte) (code int64, da
 func (x *Exchange) offer(ctx context.Context, arg []byte) bool {
 	x.offered = true
 	var file sharedfiles.Change
-	if json.Unmarshal(arg, &file) != nil || file.Size < 0 || x.output != nil {
-		x.fail(queue.ErrInvalidOutput, "OFFER needs a path and a size, and the previous file must be complete")
+	var selected bool
+	if err := x.cfg.Account.Compute(ctx, func() { file, selected = x.choose(arg) }); err != nil {
+		x.fail(queue.ErrInvalidOutput, "the task has ended in the middle of an output")
 	}
-	name, inFolder := strings.CutPrefix(file.Path, queue.FileFolder)
-	if x.failure != nil || !inFolder {
-		return false
+	if !selected || file.Folder {
+		return selected
 	}
-	if file.Folder {
-		return x.enters(name)
-	}
-	selects := func(output string) bool { return queue.OutputMatches(output, name) }
-	if !slices.ContainsFunc(x.cfg.Outputs, selects) {
-		return false
-	}
+	name := strings.TrimPrefix(file.Path, queue.FileFolder)
 	x.admit(name, file.Size)
-	if x.failure != nil {
+	if !x.reserve(ctx, file.Size) {
 		return false
 	}
 	x.files = append(x.files, queue.File{Name: name, Size: file.Size})
 	x.bytes += file.Size
-	x.output = newSink(ctx, x.cfg.Store)
-	x.writeOutput(nil) // an empty file is already complete
+	x.output = newSink(ctx, &x.cfg)
+	x.writeOutput(ctx, nil) // an empty file is already complete
 	return true
+}
+
+// choose decodes the argument of OFFER, and reports whether the outputs select it.
+func (x *Exchange) choose(arg []byte) (file sharedfiles.Change, selected bool) {
+	if json.Unmarshal(arg, &file) != nil || file.Size < 0 || x.output != nil {
+		x.fail(queue.ErrInvalidOutput, "OFFER needs a path and a size, and the previous file must be complete")
+	}
+	isTooLong := func(part string) bool { return utf8.RuneCountInString(part) > queue.MaxFileName }
+	if len(file.Path) > sharedfiles.MaxPath || slices.ContainsFunc(strings.Split(file.Path, "/"), isTooLong) { // matching it would be slow
+		x.checkNameLength(file.Path)
+	}
+	name, inFolder := strings.CutPrefix(file.Path, queue.FileFolder)
+	switch {
+	case x.failure != nil || !inFolder:
+		return file, false
+	case file.Folder:
+		return file, x.enters(name)
+	}
+	return file, slices.ContainsFunc(x.cfg.Outputs, func(output string) bool { return queue.OutputMatches(output, name) })
 }
 
 // enters reports whether the outputs can select anything in a folder.
@@ -206,12 +258,12 @@ func (x *Exchange) admit(name string, size int64) {
 	}
 }
 
-func (x *Exchange) writeOutput(piece []byte) {
+func (x *Exchange) writeOutput(ctx context.Context, piece []byte) {
 	if x.output == nil || x.output.size+int64(len(piece)) > x.files[len(x.files)-1].Size {
 		x.fail(queue.ErrInvalidOutput, "the task has sent more bytes than it has offered")
 		return
 	}
-	x.output.write(piece, x.cfg.Secrets())
+	x.output.write(ctx, piece)
 	if file := &x.files[len(x.files)-1]; x.output.size == file.Size {
 		file.Digest = x.commit(x.output)
 		x.output = nil
@@ -264,7 +316,8 @@ func (x *Exchange) finishLayer(ctx context.Context) (digest string) {
 	}
 	layer, _, err := x.cfg.Store.Open(ctx, digest)
 	if err == nil {
-		err = errors.Join(sharedfiles.Check(layer), layer.Close())
+		ended := x.cfg.Account.Compute(ctx, func() { err = sharedfiles.Check(layer) })
+		err = errors.Join(err, ended, layer.Close())
 	}
 	if err != nil {
 		x.fail(queue.ErrInvalidOutput, "%v", err)
@@ -278,8 +331,8 @@ func (x *Exchange) checkOutputs() {
 		x.fail(queue.ErrInvalidOutput, "the task has ended in the middle of an output")
 	}
 	for _, output := range x.cfg.Outputs {
-		exists := slices.ContainsFunc(x.files, func(f queue.File) bool { return queue.OutputMatches(output, f.Name) })
-		if !exists && !queue.IsPattern(output) {
+		matches := func(f queue.File) bool { return queue.OutputMatches(output, f.Name) }
+		if !queue.IsPattern(output) && !slices.ContainsFunc(x.files, matches) {
 			x.fail(queue.ErrInvalidOutput, "the task has not written %s%s, which outputs names: correct the name, or use a pattern if the file is optional",
 				queue.FileFolder, output)
 		}

@@ -8,15 +8,15 @@ import (
 
 	"github.com/windrow-dev/windrow/internal/sharedfiles"
 	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/connect/redact"
 )
 
 // source joins blobs to the stream that an attempt reads. Only one of them is open at a time.
 type source struct {
-	store  Store
-	parts  []part
-	opened int           // number of parts that have been opened
-	blob   io.ReadCloser // the last of these, until its end
+	store   Store
+	account Account
+	parts   []part
+	opened  int           // number of parts that have been opened
+	blob    io.ReadCloser // the last of these, until its end
 }
 
 // part is a layer, or a file that needs the line of its change before it.
@@ -26,7 +26,7 @@ type part struct {
 }
 
 func newSource(cfg *Config) *source {
-	s := &source{store: cfg.Store}
+	s := &source{store: cfg.Store, account: cfg.Account}
 	addFiles := func(files []queue.File, ofCall bool) {
 		for _, f := range files {
 			s.parts = append(s.parts, part{f.Digest, &sharedfiles.Change{Path: queue.FileFolder + f.Name, Modified: cfg.Modified, Input: ofCall}})
@@ -55,7 +55,10 @@ func (s *source) next(ctx context.Context, size int) ([]byte, error) {
 			}
 			continue
 		}
-		_, err := io.CopyN(&piece, s.blob, int64(size-piece.Len()))
+		var err error
+		if ended := s.account.Compute(ctx, func() { _, err = io.CopyN(&piece, s.blob, int64(size-piece.Len())) }); ended != nil {
+			return nil, ended
+		}
 		if errors.Is(err, io.EOF) {
 			s.closeBlob()
 		} else if err != nil {
@@ -100,6 +103,7 @@ var (
 
 // sink writes pieces to a new blob. It owns a goroutine until commit or abort.
 type sink struct {
+	cfg  *Config
 	size int64
 	pipe *io.PipeWriter
 	tail []byte // the end of the earlier pieces, in which a secret can begin
@@ -109,21 +113,27 @@ type sink struct {
 	err    error
 }
 
-func newSink(ctx context.Context, store Store) *sink {
+func newSink(ctx context.Context, cfg *Config) *sink {
 	content, pipe := io.Pipe()
-	s := &sink{pipe: pipe, done: make(chan struct{})}
+	s := &sink{cfg: cfg, pipe: pipe, done: make(chan struct{})}
 	go func() {
 		defer close(s.done)
-		s.digest, s.err = store.Write(ctx, content)
-		_ = content.Close() // after an error, write must not block
+		s.digest, s.err = cfg.Store.Write(context.WithoutCancel(ctx), content) // a layer is committed after its attempt
+		_ = content.Close()                                                    // after an error, write must not block
 	}()
 	return s
 }
 
 // write adds a piece. commit reports all errors.
-func (s *sink) write(piece []byte, secrets *redact.Exact) {
+func (s *sink) write(ctx context.Context, piece []byte) {
 	s.size += int64(len(piece))
-	if secrets != nil {
+	if err := s.cfg.Account.Compute(ctx, func() { s.checkAndWrite(piece) }); err != nil {
+		_ = s.pipe.CloseWithError(err)
+	}
+}
+
+func (s *sink) checkAndWrite(piece []byte) {
+	if secrets := s.cfg.Secrets(); secrets != nil {
 		s.tail = append(s.tail, piece...)
 		if secrets.Contains(s.tail) {
 			_ = s.pipe.CloseWithError(errSecret)

@@ -191,14 +191,16 @@ func (w *Worker) kill(t *session, kills []workerproto.Kill) {
 func (w *Worker) done(j *job, r *host.Result) {
 	if j.endAttempt != nil {
 		j.endAttempt()
-	}
-	if j.secrets.Load() == nil {
+	} else if j.secrets.Load() == nil {
 		w.finish(j, r)
 		return
 	}
 	release := r.Hold()
-	w.slow.Go(func() { // the search can take long
-		j.removeSecrets(&r.Outcome)
+	w.slow.Go(func() {
+		j.work.Wait()
+		if j.secrets.Load() != nil {
+			w.searchResult(j, r)
+		}
 		w.finish(j, r)
 		if j.release == nil {
 			release()

@@ -56,7 +56,7 @@ func (w *Worker) prepareFiles(ctx context.Context, j *job, p *queue.Payload) *fa
 		_ = blob.Close() // nothing was read
 	}
 	j.files = taskfiles.New(taskfiles.Config{
-		Store: store, Shared: p.Shared, Inputs: inputs, Outputs: outputs,
+		Store: store, Account: w.accountOf(j), Shared: p.Shared, Inputs: inputs, Outputs: outputs,
 		Modified: j.id.UnixNano(), MaxBytes: w.cfg.MaxFiles, Secrets: j.secrets.Load,
 	})
 	return nil
@@ -92,6 +92,10 @@ func (w *Worker) storeStdout(ctx context.Context, j *job) (ok bool) {
 		return true
 	}
 	a.StdoutBlob, ok = w.putWithRetries(ctx, j, a.StdoutData)
+	if a.StdoutBlob == "" {
+		a.DropStdout()
+		return ok
+	}
 	a.StdoutData = nil
 	j.blobs = append(j.blobs, a.StdoutBlob)
 	return ok

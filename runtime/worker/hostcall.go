@@ -39,6 +39,15 @@ const (
 	startEvery = time.Millisecond
 )
 
+// goFor starts a goroutine for which the result of a job waits. Only the host's goroutine calls it.
+func (w *Worker) goFor(j *job, work func()) {
+	j.work.Add(1)
+	w.slow.Go(func() {
+		defer j.work.Done()
+		work()
+	})
+}
+
 // answer lets an attempt make host calls.
 func (w *Worker) answer(j *job, a *host.Attempt) {
 	if w.cfg.HostCalls == nil {
@@ -46,20 +55,24 @@ func (w *Worker) answer(j *job, a *host.Attempt) {
 	}
 	rate := &callRate{}
 	w.acceptStreams(j, a, rate)
+	if j.files != nil {
+		a.OnRestart = j.files.Restart
+	}
 	a.OnHostCall = func(op int32, data []byte, reply func(int64, []byte)) {
-		if taskfiles.Handles(op) { // they need no server, so they have no rate limit
-			w.slow.Go(func() { reply(j.files.Handle(w.ctx, op, data)) })
+		ctx := w.attemptContext(j)
+		if taskfiles.Handles(op) { // the job's account limits them
+			w.goFor(j, func() { reply(j.files.Handle(ctx, op, data)) })
 			return
 		}
 		every := questionEvery
-		if op == abi.OpStart || op == abi.OpAPI || op == abi.OpResolve {
+		if op == abi.OpStart || op == abi.OpAPI || op == abi.OpResolve || op == abi.OpMask {
 			every = startEvery
 		}
-		ctx, wait := w.attemptContext(j), rate.next(time.Now(), every)
-		w.slow.Go(func() {
+		wait := rate.next(time.Now(), every)
+		w.goFor(j, func() {
 			pause(ctx, wait)
 			switch op {
-			case OpRecordKey, OpSaveRecord, OpTestConnection:
+			case OpRecordKey, OpSaveRecord, OpTestConnection, OpReserve:
 				reply(abi.CodeUnknown, nil)
 			case frame.OpExtendRecord:
 				reply(w.records.extend(ctx, j, a.Record, frame.DecodeRecordExtension(data)))

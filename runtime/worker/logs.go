@@ -2,6 +2,7 @@ package worker
 
 import (
 	"bytes"
+	"sync"
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
@@ -22,14 +23,74 @@ type Logs interface {
 // contains, it becomes a blob.
 func (w *Worker) listen(j *job, a *host.Attempt) {
 	a.MaxLog, a.MaxOutput = w.cfg.MaxLog, w.cfg.MaxResult
-	a.OnLog = func(b []byte) {
-		j.log = append(j.log, b...)
-		if j.secrets.Load() == nil || bytes.IndexByte(b, '\n') >= 0 {
-			w.sendLog(j, false)
-		}
-	}
 	j.number = uint32(a.Number)
-	a.OnProgress = func(b []byte) { w.progressed(j, j.number, b) }
+	a.OnLog = func(b []byte) { w.collect(j, b, nil) }
+	a.OnProgress = func(b []byte) { w.collect(j, nil, b) }
+}
+
+// collect takes a piece of a job's log, or its progress. The host's goroutine serves all namespaces, so another one
+// searches for secrets.
+func (w *Worker) collect(j *job, log, progress []byte) {
+	if j.secrets.Load() == nil {
+		w.publish(j, log, progress)
+		return
+	}
+	if isFirst := j.unmasked.add(log, progress); !isFirst {
+		return
+	}
+	attempt := w.attemptContext(j)
+	w.goFor(j, func() {
+		for more := true; more; {
+			err := w.accountOf(j).Compute(attempt, func() {
+				log, progress, more = j.unmasked.take()
+				if more {
+					w.publish(j, log, progress)
+				}
+			})
+			if err != nil {
+				return // searchResult takes the rest
+			}
+		}
+	})
+}
+
+// publish adds to the log of a job, and sets its progress unless that is nil.
+func (w *Worker) publish(j *job, log, progress []byte) {
+	j.log = append(j.log, log...)
+	if j.secrets.Load() == nil || bytes.IndexByte(log, '\n') >= 0 {
+		w.sendLog(j, false)
+	}
+	if progress != nil {
+		w.progressed(j, j.number, progress)
+	}
+}
+
+// unmasked holds the log and the newest progress of an attempt until they are searched for secrets.
+type unmasked struct {
+	mu            sync.Mutex
+	log, progress []byte
+	hasReader     bool
+}
+
+// add reports whether the caller must start a reader, which calls take until nothing is left.
+func (u *unmasked) add(log, progress []byte) (isFirst bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.log = append(u.log, log...)
+	if progress != nil {
+		u.progress = bytes.Clone(progress)
+	}
+	isFirst, u.hasReader = !u.hasReader, true
+	return isFirst
+}
+
+func (u *unmasked) take() (log, progress []byte, ok bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	log, progress = u.log, u.progress
+	u.log, u.progress = nil, nil
+	u.hasReader = log != nil || progress != nil
+	return log, progress, u.hasReader
 }
 
 // sendLog passes the new part of a job's log to followers.

@@ -21,6 +21,7 @@ const (
 	OpRecordKey      int32 = 2000 + iota // returns the recordkey.Ring of the task's namespace
 	OpSaveRecord                         // an encoded queue.OpaqueRecord: replaces that of the task, and returns the reply to frame.OpExtendRecord
 	OpTestConnection                     // runs a builtin.ConnectionTest, and returns its result
+	OpReserve                            // a Reservation: counts bytes that the worker is about to store, or refuses them with abi.CodeSize
 )
 
 const (
@@ -44,6 +45,8 @@ type recordStore struct {
 	slow *sync.WaitGroup // of the worker
 	code host.CodeStore  // only loads. Each session stores its own, because the next one can belong to a restored cluster
 	mu   sync.Mutex      // protects the keys of sessions
+
+	accountOf func(*job) account
 }
 
 // storedBase is the base snapshot of the record from which a job continues. The task references its blob until the
@@ -134,17 +137,17 @@ func (rs *recordStore) seal(ctx context.Context, j *job, plain []byte) (*queue.O
 	if bytes.Equal(base, j.recordBase.plain) {
 		r.Base = j.recordBase.digest
 	} else if base != nil {
-		if r.Base, err = rs.cfg.Blobs.Put(ctx, keys.SealBase(base, j.call.String())); err != nil {
+		if r.Base, err = rs.accountOf(j).Put(ctx, keys.SealBase(base, j.call.String())); err != nil {
 			return nil, err
 		}
 	}
 	if code := j.code.Load(); r.Code == nil && code != nil {
-		if r.Code, err = j.session.code.Save(ctx, rs.cfg.Blobs, keys, code); err != nil {
+		if r.Code, err = j.session.code.Save(ctx, rs.accountOf(j), keys, code); err != nil {
 			return nil, fmt.Errorf("store the code: %w", err)
 		}
 	}
 	if len(r.Data) > queue.MaxInlineRecord {
-		if r.Blob, err = rs.cfg.Blobs.Put(ctx, r.Data); err != nil {
+		if r.Blob, err = rs.accountOf(j).Put(ctx, r.Data); err != nil {
 			return nil, err
 		}
 		r.Data = nil
@@ -163,7 +166,7 @@ func (rs *recordStore) sealWithRetries(ctx context.Context, j *job, plain []byte
 			r, err = rs.seal(ctx, j, plain) // it has waited already
 		}
 		outOfTries := try == recordTries || try >= keyTries && errors.Is(err, errNoKey)
-		permanent := errors.Is(err, host.ErrCodeLost) || ctx.Err() != nil
+		permanent := errors.Is(err, host.ErrCodeLost) || quotaFailure(err) != nil || ctx.Err() != nil
 		if err == nil || outOfTries || permanent {
 			return r, err
 		}
@@ -181,9 +184,12 @@ func (rs *recordStore) store(ctx, life context.Context, j *job) bool {
 		o.Record = rs.sealFailed(life, j, o.Record.Data)
 	default:
 		o.Record, err = rs.sealWithRetries(ctx, j, o.Record.Data)
-		if errors.Is(err, errNoKey) { // no other worker would get one either
+		switch refused := quotaFailure(err); {
+		case refused != nil:
+			o.Fail(refused)
+		case errors.Is(err, errNoKey): // no other worker would get one either
 			o.Fail(unavailable("the function cannot wait: %v", err))
-		} else if err != nil {
+		case err != nil:
 			o.Fail(recordLost(err.Error()))
 		}
 	}

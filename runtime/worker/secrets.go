@@ -2,11 +2,13 @@ package worker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/connect/redact"
+	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
@@ -26,19 +28,39 @@ func containsSecret(what string) string {
 
 // performHostCall performs a host call of a job, and remembers the secrets that it returns.
 func (w *Worker) performHostCall(ctx context.Context, j *job, q *HostCall) (code int64, data []byte) {
-	known := j.secrets.Load()
-	if what := storingCalls[q.Op]; what != "" && known.Contains(q.Data) {
-		return abi.CodeRefused, []byte(containsSecret(what))
+	if q.Op == abi.OpMask {
+		return w.learnSecrets(ctx, j, func(known *redact.Exact) (*redact.Exact, error) { return known.WithMasks(q.Data) })
+	}
+	if what, known := storingCalls[q.Op], j.secrets.Load(); what != "" && known != nil {
+		var found bool
+		if err := w.accountOf(j).Compute(ctx, func() { found = known.Contains(q.Data) }); err != nil {
+			return abi.CodeRefused, []byte(err.Error())
+		}
+		if found {
+			return abi.CodeRefused, []byte(containsSecret(what))
+		}
 	}
 	code, data = w.cfg.HostCalls.HandleHostCall(ctx, q)
 	if q.Op == abi.OpSecret && code == 0 {
-		more, err := known.With(string(data))
-		if err != nil {
-			return abi.CodeRefused, []byte(err.Error())
+		if code, message := w.learnSecrets(ctx, j, func(known *redact.Exact) (*redact.Exact, error) { return known.With(string(data)) }); code != 0 {
+			return code, message
 		}
-		j.secrets.Store(more) // an attempt makes one call at a time
 	}
 	return code, data
+}
+
+// learnSecrets extends the secrets of a job, and returns the reply for a host call.
+func (w *Worker) learnSecrets(ctx context.Context, j *job, extend func(*redact.Exact) (*redact.Exact, error)) (code int64, message []byte) {
+	var more *redact.Exact
+	var err error
+	ended := w.accountOf(j).Compute(ctx, func() { more, err = extend(j.secrets.Load()) })
+	if err := cmp.Or(ended, err); err != nil {
+		return abi.CodeRefused, []byte(err.Error())
+	}
+	if more != nil {
+		j.secrets.Store(more) // an attempt makes one call at a time
+	}
+	return 0, nil
 }
 
 // addSecrets sets the secrets with which a job starts.
@@ -60,6 +82,8 @@ func (j *job) unsentLog(ended bool) []byte {
 	n := len(rest)
 	switch span := secrets.Multiline(); {
 	case secrets == nil, ended:
+	case j.logHasGap: // removeSecrets masks the other side
+		n = 0
 	case span == 0:
 		n = bytes.LastIndexByte(rest, '\n') + 1
 	case n < 2*span: // so that no byte is searched more than twice
@@ -71,14 +95,39 @@ func (j *job) unsentLog(ended bool) []byte {
 		return nil
 	}
 	secrets.MaskStart(rest, n)
+	j.logHasGap = secrets != nil && !ended && maskGap(secrets, rest)
 	j.logSent += n
 	return bytes.Clone(rest[:n])
+}
+
+// maskGap masks what the truncation of a log may have left of a secret, and reports whether the log is truncated.
+func maskGap(secrets *redact.Exact, log []byte) bool {
+	start, end, found := host.LogGap(log)
+	if found {
+		secrets.MaskGap(log, start, end)
+	}
+	return found
+}
+
+// searchResult removes the secrets from what an ended attempt has left.
+func (w *Worker) searchResult(j *job, r *host.Result) {
+	line := w.turns
+	if r.IsLarge() {
+		line = w.largeTurns
+	}
+	_ = line.Do(context.Background(), j.namespace, func() { // it cannot fail with this context
+		log, progress, _ := j.unmasked.take()
+		w.publish(j, log, progress)
+		j.removeSecrets(&r.Outcome)
+		w.sendLog(j, true)
+	})
 }
 
 // removeSecrets removes secrets from the log and the outcome of a job.
 func (j *job) removeSecrets(o *queue.Outcome) {
 	secrets := j.secrets.Load()
 	secrets.Mask(j.log)
+	maskGap(secrets, j.log)
 	if len(o.Log) <= len(j.log) { // the end alone can start in the middle of a secret
 		o.Log = j.log[len(j.log)-len(o.Log):]
 	}

@@ -145,3 +145,21 @@ func TestEnvironment_isAsNewAsTheAssignment(t *testing.T) {
 		}
 	})
 }
+
+func TestTruncatedLog_showsNoPartOfASecret(t *testing.T) {
+	for _, secret := range []string{"QQQQQQQQQQ", "QQQQ\nQQQQ\nQQQQ"} {
+		for cut := range len(secret) {
+			j, followed := jobWith(secret), ""
+			for _, piece := range []string{"first line of the log\n" + secret[:cut], "\n[windrow:truncated] too long\n",
+				"[windrow:truncated] 9 bytes omitted\n", secret[cut:] + "\nand this is the last\n"} {
+				j.log = append(j.log, piece...)
+				followed += string(j.unsentLog(false))
+			}
+			j.removeSecrets(&queue.Outcome{})
+			followed += string(j.unsentLog(true))
+			if strings.Contains(followed+string(j.log), "Q") || !strings.Contains(followed, "[windrow:truncated] 9 bytes") || !strings.HasSuffix(followed, "last\n") {
+				t.Fatalf("followers receive %q of %q", followed, j.log)
+			}
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -73,7 +74,7 @@ type job struct {
 	// attempt ends with the attempt. It is nil until the first call of attemptContext.
 	attempt    context.Context
 	endAttempt context.CancelFunc
-	log        []byte // its log; only the host's goroutine writes it until done
+	log        []byte // its log; until done, only the host's goroutine or that of unmasked writes it
 	logSent    int    // bytes of log that followers have received
 	trace      *trace // nil if the attempt belongs to no recorded trace
 	// progress is the attempt's newest progress. unreported means that no heartbeat on this
@@ -81,6 +82,11 @@ type job struct {
 	progress   []byte
 	unreported bool
 	secrets    atomic.Pointer[redact.Exact] // that the attempt has received; nil for none
+
+	work      sync.WaitGroup // host calls and masking; the result waits for them, so that the job keeps its slot
+	unmasked  unmasked
+	logHasGap bool        // followers have received the notice of a truncation
+	unmetered atomic.Bool // see account.reserve
 }
 
 // stop marks a job as killed. If the host already has it, its id is added to the list of

@@ -63,14 +63,21 @@ func (w *Worker) storeResult(ctx context.Context, j *job) bool {
 		return true
 	}
 	digest, ok := w.putWithRetries(ctx, j, j.outcome.Result)
-	j.outcome.Result, j.outcome.Blob, j.blobs = nil, digest, append(j.blobs, digest)
+	if digest != "" {
+		j.outcome.Result, j.outcome.Blob, j.blobs = nil, digest, append(j.blobs, digest)
+	}
 	return ok
 }
 
-// putWithRetries stores a value of a job, and tries until ctx ends.
+// putWithRetries stores a value of a job, and tries until ctx ends. If the namespace has no room, the attempt fails,
+// and the digest is empty.
 func (w *Worker) putWithRetries(ctx context.Context, j *job, value []byte) (digest string, ok bool) {
 	ok = w.retryStore(ctx, j, func() (err error) {
-		digest, err = w.cfg.Blobs.Put(ctx, value)
+		digest, err = w.accountOf(j).Put(ctx, value)
+		if refused := quotaFailure(err); refused != nil {
+			j.outcome.Fail(refused)
+			return nil
+		}
 		return err
 	})
 	return digest, ok
@@ -98,7 +105,10 @@ func (w *Worker) storeLog(ctx context.Context, j *job) {
 	if !j.longLog() {
 		return
 	}
-	digest, err := w.cfg.Blobs.Put(ctx, j.log)
+	digest, err := w.accountOf(j).Put(ctx, j.log)
+	if quotaFailure(err) != nil {
+		return
+	}
 	if err != nil {
 		w.log.Warn("failed to store a long log", "task_id", j.id.String(), "error", err)
 		return

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/turns"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/queue/workerproto"
@@ -65,6 +66,9 @@ type Worker struct {
 	slow    sync.WaitGroup  // jobs that load or store values
 	ctx     context.Context // of Run
 	records recordStore
+	turns   *turns.Table // see account.Compute
+	// largeTurns are for large results. Those of other namespaces wait for their memory, so they must not wait behind other work.
+	largeTurns *turns.Table
 
 	mu          sync.Mutex
 	session     *session
@@ -93,7 +97,8 @@ func New(cfg Config) *Worker {
 		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), renewed: make(chan struct{}, 1),
 		quiet: make(chan struct{}, 1), empty: make(chan struct{}), leave: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow}
+	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow, accountOf: w.accountOf}
+	w.turns, w.largeTurns = turns.New(max(1, cfg.Cores/2)), turns.New(1)
 	return w
 }
 

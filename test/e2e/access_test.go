@@ -202,7 +202,9 @@ func (a *accessTest) do(op operation, role, path string) response {
 	a.t.Helper()
 	body, kind := bodyOf(op)
 	if op.method == "POST" && op.path == "/v1/state" { // other keys need a second right
-		body = `{"changes": [{"key": "celery-count", "add": 1}]}`
+		body = `{"changes": [{"key": "count", "add": 1}]}`
+		route, query, _ := strings.Cut(path, "?")
+		path = strings.TrimSuffix(route+"?task=windrow.results&"+query, "&")
 	}
 	headers := []string{"Authorization: Bearer " + a.tokens[role]}
 	if kind != "" {

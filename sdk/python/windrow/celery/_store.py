@@ -1,6 +1,6 @@
-"""Stores JSON values of any size in the state that all tasks of a namespace share.
+"""Stores JSON values of any size in the key-value state of a namespace.
 
-All keys start with ``celery-``, so programs need only the right to submit tasks. A large value is divided among several keys.
+The keys have a scope of their own, for which programs need only the right to submit tasks. A large value is divided among several keys.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from urllib.parse import quote
 from .._tasks import _client
 from . import _names, _server
 
+_SCOPE = "?task=windrow.results"
 _PIECE = 30_000  # characters; with escapes, three of them fit into a request
 _MAX_CHANGES = 100  # of a request
 _READS = 20  # of a value that others replace meanwhile
@@ -27,14 +28,14 @@ class Entry(NamedTuple):
 
 def key(kind: str, id: Any) -> str:
     """Returns the key for something with one of Celery's ids."""
-    return f"celery-{kind}-{_names.id(id)}"
+    return f"{kind}-{_names.id(id)}"
 
 
 def change(app: Any, changes: list[dict[str, Any]], ttl: float | None = None) -> bool:
     """Makes all changes or none, and reports whether their ``if_version`` has matched. Keys expire after ttl seconds."""
     changes = [{**one, "ttl": max(ttl, 1)} if ttl else one for one in changes]
     try:
-        _server.request(app, "POST", "/v1/state", {"changes": changes})
+        _server.request(app, "POST", "/v1/state" + _SCOPE, {"changes": changes})
     except _client.APIError as e:
         if e.code == "conflict":
             return False
@@ -73,15 +74,15 @@ def get(app: Any, key: str) -> Entry | None:
 
 
 def _read(app: Any, key: str) -> dict[str, Any] | None:
-    return _server.find(app, "/v1/state/" + quote(key, safe=""))
+    return _server.find(app, "/v1/state/" + quote(key, safe="") + _SCOPE)
 
 
 def listed(app: Any, prefix: str) -> Iterator[tuple[str, Any]]:
     """Yields the keys with a prefix, and their values as the server has them. Those above 1 KiB are None."""
-    path, cursor = f"/v1/state?prefix={quote(prefix, safe='')}&limit=1000&consistency=linearizable", ""
+    path, cursor = f"/v1/state{_SCOPE}&prefix={quote(prefix, safe='')}&limit=1000&consistency=linearizable", ""
     while True:
         page = _server.request(app, "GET", path + cursor)
-        yield from ((item["key"], item.get("value")) for item in page["items"] if not item.get("task"))
+        yield from ((item["key"], item.get("value")) for item in page["items"])
         if not page.get("next_cursor"):
             return
         cursor = "&cursor=" + page["next_cursor"]
