@@ -20,6 +20,8 @@ import (
 )
 
 const (
+	// workerWithin limits the wait for a worker of the queue.
+	workerWithin = 5 * time.Second
 	// startWithin limits the wait for a free slot. The task then expires.
 	startWithin = 10 * time.Second
 	// finishWithin limits a whole test. It leaves the worker time to report a system that does not respond.
@@ -45,7 +47,7 @@ func (t *Tester) TestConnection(ctx context.Context, namespace, name, queueName 
 	if t.Server.Paused() {
 		return wire.ConnectionTest{Error: "the cluster is paused after a restore, so no test can run: see windrow cluster resume"}, nil
 	}
-	queueName, served := chooseQueue(t.Server.Workers(), namespace, queueName)
+	queueName, served := t.awaitWorker(ctx, namespace, queueName)
 	if !served {
 		return wire.ConnectionTest{Error: fmt.Sprintf("no worker serves queue %s: start one, or name another queue", queueName)}, nil
 	}
@@ -64,6 +66,19 @@ func (t *Tester) TestConnection(ctx context.Context, namespace, name, queueName 
 	}
 	result.Worker = task.Worker
 	return result, nil
+}
+
+// awaitWorker is chooseQueue, but gives a node that has just started a moment to open its worker's session.
+func (t *Tester) awaitWorker(ctx context.Context, namespace, named string) (name string, served bool) {
+	ctx, cancel := context.WithTimeout(ctx, workerWithin)
+	defer cancel()
+	for {
+		index := t.Server.Index()
+		name, served = chooseQueue(t.Server.Workers(), namespace, named)
+		if served || t.Server.Cluster().WaitIndex(ctx, index+1) != nil || ctx.Err() != nil {
+			return name, served
+		}
+	}
 }
 
 // chooseQueue returns the queue for a test, and whether a worker serves it. If the user has named none, it prefers the default queue.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/testnode"
 )
@@ -74,9 +75,8 @@ func (s *site) sendLargeValues(t *testing.T) {
 			t.Errorf("task %s has the outputs %+v", id, files)
 		}
 	}
-	s.awaitSuccess(t, large, 1)
-	if size := len(s.Leader().Do("GET", "/v1/tasks/"+large+"/result", nil).Body); size < resultSize {
-		t.Errorf("the result has %d bytes", size)
+	if result, err := windrow.Result[string](s.awaitSuccess(t, large, 1)); err != nil || len(result) != resultSize {
+		t.Errorf("the result has %d bytes: %v", len(result), err)
 	}
 	ratio := float64(link.Sent()-before) / (outputs*outputSize + resultSize)
 	t.Logf("the worker has sent %.2f times their bytes, in %v", ratio, time.Since(began).Round(time.Second))
