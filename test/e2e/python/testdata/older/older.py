@@ -15,6 +15,7 @@ import pandas as pd
 from cryptography import fernet
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
+from PIL import Image, ImageCms, ImageFont
 
 from windrow import task
 
@@ -40,6 +41,12 @@ def orders():
     )
 
 
+def reopened(format, **options):
+    """Returns a picture after it was saved in a format."""
+    Image.linear_gradient("L").convert("RGB").resize((40, 30)).save(file := io.BytesIO(), format, **options)
+    return Image.open(file).convert("RGB")
+
+
 def text(value):
     """Returns a value with its types. Floats are rounded, because their last digit depends on the processor."""
     if isinstance(value, pd.DataFrame):
@@ -57,7 +64,7 @@ def evaluate(expression):
     df = orders()
     names = {"df": df, "g": df.groupby("shop"), "ts": df.set_index("time").cents, "mi": df.set_index(["shop", "n"]).sort_index()}
     with warnings.catch_warnings(action="ignore"):
-        return text(eval(expression, MODULES | names))
+        return text(eval(expression, MODULES | names | {"reopened": reopened, "ImageCms": ImageCms, "ImageFont": ImageFont}))
 
 
 def record(expression):
