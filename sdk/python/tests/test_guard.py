@@ -51,22 +51,77 @@ def matched(r):
             return 1
 
 
+def matched_inside(subject):
+    match subject:
+        case [list()] | {"rows": list()} | Spot(list()) | Box(list()):
+            return 1
+
+
+def is_list(value):
+    return type(value) is list
+
+
+@dataclasses.dataclass
+class Box:
+    content: object
+
+    @property
+    def is_empty(self):
+        return self.content is None
+
+
+class Batch:
+    def __init__(self, rows):
+        self.rows = rows if isinstance(rows, list) else [rows]
+
+
+@functools.singledispatch
+def by_type(value):
+    return 1
+
+
 class Guard(unittest.TestCase):
+    def test_results_cannot_be_inspected(self):
+        code = is_list.__code__
+        for function in (
+            lambda r: r if isinstance(r, list) else [r],
+            lambda r: isinstance(r, typing.Iterable),
+            lambda r: type(r).__name__,
+            lambda r: r.__class__.__name__,
+            lambda r: getattr(r, "__class__", None),
+            lambda r: 1 if r is not None else 2,  # a hint can be wrong
+            lambda r: r.n is r.n,
+            lambda r: r.yes is True,
+            lambda r: matched_inside([r]),
+            lambda r: matched_inside({"rows": r}),
+            lambda r: matched_inside(Spot(r, 1)),
+            lambda r: matched_inside(Box(r)),
+            lambda r: list(filter(is_list, [r])),
+            lambda r: Box(r).is_empty,
+            lambda r: Batch(r).rows,
+            lambda r: by_type(r),
+        ):
+            with self.subTest(line=function.__code__.co_firstlineno):
+                self.assertRaisesRegex(DefinitionError, "cannot apply (isinstance|type|__class__|`is`|match) to", using(function).describe)
+        self.assertIs(is_list.__code__, code)
+
+    def test_constants_can_be_inspected(self):
+        using(lambda r: [matched_inside(Box([])), Box(1).is_empty, Batch([r.n]).rows, by_type(1), is_list([r])]).describe()
+
     @needs_node
     def test_same_as_python(self):
         for function in (
-            lambda r: [r.note is None, None is not r.note, r.yes is True, r.yes is not False, r is r],
-            lambda r: 1 if r is not None and r.n is not None else 2,
+            lambda r: [r.note == None, r.n != None, r.day == None, r.at == None, r.names != None, r != None],  # noqa: E711
             lambda r: [f"{r.n}" == "7", f"x{r.n}" != "x7"],
             lambda r: "/".join([f"a{r.n}", "{}".format(str(r.n))]) + "{r.n}".format(**locals()),
-            lambda r: [r.names[7], r.names[r.n], r.at.y, len([f"{r.n}"]), isinstance(r, (list, tuple))],
+            lambda r: [r.names[7], r.names[r.n], r.at.y, len([f"{r.n}"]), isinstance([r], list)],
             lambda r: f"{r.day - datetime.timedelta(hours=30):%d.%m.} {r.day + datetime.timedelta(hours=-1)}",
         ):
             self.assertEqual(testing.run(using(function)).result, str(function(row())))
 
     def test_refusals_name_the_line_and_the_fix(self):
         for function, message in (
-            (lambda r: 1 if r.note is None else 2, r"step.when\(x is None\)"),
+            (lambda r: 1 if r.note is None else 2, r"step.when\(x != None\)"),
             (lambda r: str(r.n).zfill(4), "apply zfill .* in a task, or write a durable function"),
             (lambda r: pathlib.Path(f"/in/{r.n}").suffix, "suffix"),
             (lambda r: len(f"{r.n}"), "len"),
@@ -109,7 +164,7 @@ class Guard(unittest.TestCase):
             lambda r: functools.partial(Default().__call__, r.note)(),
             lambda r: list(map(Default().__call__, [r.note])),
         ):
-            self.assertRaisesRegex(DefinitionError, "only the run knows", using(function).describe)
+            self.assertRaisesRegex(DefinitionError, "apply `is`", using(function).describe)
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic_core"), "needs pydantic")
     @needs_node

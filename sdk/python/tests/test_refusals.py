@@ -114,7 +114,7 @@ class Workflows(unittest.TestCase):
             (lambda: workflow.short_circuit(flow(lambda: balance())()) >> told(), "condition to Decimal"),
             (lambda: told(workflow.branch(plus(1) > 1, plus(2), plus(3))), "neither side"),
             (lambda: workflow.branch(plus(1) > 1, plus(2), plus(3)) >> told(), "neither side"),
-            (lambda: told(0 if (n := plus(1).when(told())) is None else n), "if that is skipped"),
+            (lambda: told(0 if (n := plus(1).when(told())) is None else n), "apply `is`"),
             (lambda: told(plus(1).set(ignore_result=True)), "remove its ignore_result"),
             (lambda: workflow.approve("?", timeout=1, default={"n": plus(1)}), "must be a constant"),
             (lambda: told().set(link=plus.s(plus(1))), "use a constant"),

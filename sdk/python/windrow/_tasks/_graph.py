@@ -76,13 +76,6 @@ def _missing_input(step: Step, builder: Builder) -> str:
                 return f"follows a branch, but is on neither side, and a branch does not return the result of a side: {join}"
         if is_used and {**getattr(other._node.get("task"), "defaults", {}), **other._node}.get("ignore_result"):
             return f"would receive None from {other._name}: remove its ignore_result"
-        if is_used and other._code in builder.not_none:
-            if (
-                "when" in other._node
-                or "trigger_rule" in step._node
-                or any(other is side for _, sides in builder.sides for side in sides)
-            ):
-                return f"depends on whether {other._name} is None, but only the run knows if that is skipped: {join}"
     return ""
 
 

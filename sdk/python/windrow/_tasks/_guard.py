@@ -3,6 +3,9 @@
 
 Python would apply them to the placeholder, without an error. So the function and the user's functions that it calls are compiled
 again, with calls of this module in those places. A function whose source is missing or has changed runs as it is.
+
+For example, ``rows is None`` becomes ``identical(rows, None, False)``, and ``helper(rows)`` becomes ``guarded(helper)(rows)``. The new
+code replaces that of the function until the graph is built, so it also runs if Python or a library calls the function.
 """
 
 from __future__ import annotations
@@ -11,6 +14,7 @@ import ast
 import contextlib
 import enum
 import functools
+import gc
 import inspect
 import linecache
 import pathlib
@@ -25,7 +29,7 @@ from typing import Any
 from .. import _traceback
 from .._errors import DefinitionError
 from .._schema._form import CanvasForm, as_step
-from . import _kinds, _steps, _values
+from . import _steps, _values
 from ._context import Context
 from ._values import Value
 
@@ -33,7 +37,7 @@ _GLOBAL = "__windrow_guard__"
 _TRY = (ast.Try, getattr(ast, "TryStar", ast.Try))  # Python 3.10 has no except*
 _READ_THE_FRAME = (locals, globals, vars, dir, eval, exec, breakpoint)
 _PASS_VALUES_ON = frozenset(
-    "join format format_map replace substitute dedent cleandoc append extend insert update setdefault getattr setattr cast copy"
+    "join format format_map replace substitute dedent cleandoc append extend insert update setdefault setattr cast copy"
     " deepcopy asdict sum reduce print debug info warning".split()
 )
 """The functions of Python and of libraries that can receive a value, or an f-string with one, because they do not look at it."""
@@ -44,32 +48,52 @@ _CHANGING = frozenset(
 )
 
 
-class _IsNone(Value):
-    """``x is None``, or its opposite. Python's ``if`` can use it if the hint of x decides it."""
+_replaced: list[dict[types.FunctionType, types.CodeType]] = []
+"""For each active call of ``run``, the functions that have received checks, with their own code."""
 
-    def __init__(self, value: Value, negated: bool) -> None:
-        super().__init__(f"dyn({value._code}) {'!=' if negated else '=='} null", True, bool)
-        self._decided, self._negated = not _kinds.is_optional(value._hint), negated
-        self._of = value._code
 
-    def __bool__(self) -> bool:
-        if not self._decided:
-            raise DefinitionError(
-                "only the run knows whether this value is None: use step.when(x is None), or decide in a task."
-                " If it is never None, say so with a type hint"
-            )
-        _steps.building().not_none.add(self._of)
-        return self._negated
+def run(function: Any, params: dict[str, Any]) -> Any:
+    """Calls the function of a workflow with the checks."""
+    _replaced.append({})
+    try:
+        return guarded(function)(**params)
+    finally:
+        for changed, code in _replaced.pop().items():
+            changed.__code__ = code
 
 
 def identical(a: Any, b: Any, negated: bool) -> Any:
-    """Replaces ``a is b``."""
+    """Replaces ``a is b``. For a parameter, the run can compare it with None, a bool or a member of an enum."""
     value, other = (a, b) if isinstance(a, Value) else (b, a)
-    if isinstance(value, Value) and other is None:
-        return _IsNone(value, negated)
-    if isinstance(value, Value) and isinstance(other, (bool, enum.Enum)):
-        return value != other if negated else value == other
-    return (a is b) != negated
+    if not isinstance(value, Value):
+        return (a is b) != negated
+    if _steps.building().steps_in(value._code) or not isinstance(other, (types.NoneType, bool, enum.Enum)):
+        raise _values.refusal("apply `is` to this value", "compare it in the run, as in step.when(x != None)")
+    return value != other if negated else value == other
+
+
+def inspected(value: Any, what: str) -> Any:
+    """Returns an operand whose type is known at the upload."""
+    if isinstance(value, Value):
+        raise _values.refusal(f"apply {what} to this value")
+    return value
+
+
+def matched(subject: Any) -> Any:
+    """Returns the subject of ``match``. Patterns can look at all its items and attributes, so none may be a placeholder."""
+    waiting, seen = [subject], set()
+    while waiting:
+        part = constant(waiting.pop(), "match")
+        if id(part) not in seen and not callable(part) and not isinstance(part, types.ModuleType):
+            seen.add(id(part))
+            waiting += gc.get_referents(part)
+    return subject
+
+
+def owner(value: Any, attribute: str) -> Any:
+    """Returns the object before a dot."""
+    _add_checks(value)  # the attribute can be a property
+    return inspected(value, attribute) if attribute == "__class__" else known(value, attribute)
 
 
 def known(value: Any, what: str) -> Any:
@@ -169,14 +193,6 @@ def unused(value: Any) -> None:
         raise DefinitionError(f"{value!r} is not a step: call it")
 
 
-def _isinstance(value: Any, kinds: Any) -> bool:
-    if isinstance(value, kinds):
-        return True
-    if not isinstance([], kinds):  # helpers tell a step from a list of steps
-        constant(value if isinstance(value, Value) else None, "isinstance")
-    return False
-
-
 class _Formatter(string.Formatter):
     def format_field(self, value: Any, format_spec: str) -> str:
         return format(known(value, "a format") if format_spec else value, format_spec)
@@ -192,10 +208,11 @@ def _leaves(value: Any, depth: int) -> Iterator[Any]:
 
 def guarded(function: Any) -> Any:
     """Returns a function that does the same, with the checks."""
-    if function is type or function is hasattr:
-        return lambda value, *others, **named: function(
-            constant(value, function.__name__) if isinstance(value, Value) else value, *others, **named
-        )
+    _add_checks(function)
+    if function is type or function is isinstance or function is hasattr:
+        return lambda value, *others, **named: function(inspected(value, function.__name__), *others, **named)
+    if function is getattr:
+        return lambda value, name, *default: getattr(owner(value, name), name, *default)
     if function is bool:
         return lambda value=False: bool(tested(value))
     if (function is eval or function is exec) and _values.builder:
@@ -222,15 +239,19 @@ def guarded(function: Any) -> Any:
                 " or write a durable function with @task"
             )
         if package is None:
-            return _recompiled(function)
+            for value in _named_values(function):  # it can pass them to a library, as in filter(is_list, rows)
+                _add_checks(value)
+            return function
+        if hasattr(function, "dispatch"):  # functools.singledispatch chooses by the type
+            return lambda value, *others, **named: guarded(function.dispatch(guarded(type)(value)))(
+                value, *others, **named
+            )
         if function.__qualname__ == "_Workflows.branch":  # Python evaluates its arguments next
             _steps.building().branches.append(len(_steps.building().steps))
         if (function.__module__ or "").startswith("windrow.") or hasattr(function, "__wrapped__"):
             return function
     elif not isinstance(function, types.BuiltinFunctionType) or function in _READ_THE_FRAME:
         return function
-    if function is isinstance:
-        return _isinstance
 
     def call(*args: Any, **kwargs: Any) -> Any:
         name = function.__name__
@@ -257,7 +278,7 @@ def guarded(function: Any) -> Any:
 
 def _is_own(function: Any) -> bool:
     """Reports whether a value is a function in the user's code."""
-    return isinstance(function, types.FunctionType) and _traceback.package(function.__code__.co_filename) is None
+    return type(function) is types.FunctionType and _traceback.package(function.__code__.co_filename) is None
 
 
 def check_defaults(function: Any) -> None:
@@ -287,17 +308,44 @@ def _changing_defaults(source: str) -> dict[int, ast.Call]:
     }
 
 
-def _recompiled(function: types.FunctionType) -> types.FunctionType:
+def _named_values(function: types.FunctionType) -> Iterator[Any]:
+    """Yields the global and enclosing values that a function names, also as members of modules."""
+    names = {name for codes in _functions(function.__code__).values() for code in codes for name in code.co_names}
+    for value in [*map(function.__globals__.get, names), *gc.get_referents(*function.__closure__ or ())]:
+        yield from map(vars(value).get, names) if type(value) is types.ModuleType else [value]
+
+
+def _own_functions(value: Any) -> Iterator[types.FunctionType]:
+    """Yields the user's functions behind a function, a decorated function or a property."""
+    kind = type(value)  # isinstance would load lazy objects
+    if _is_own(value):
+        yield value
+    elif kind is property:
+        yield from filter(_is_own, (value.fget, value.fset))
+    elif kind in (functools.cached_property, functools.partial):
+        yield from _own_functions(value.func)
+    elif kind in (types.FunctionType, functools._lru_cache_wrapper, staticmethod, classmethod):
+        yield from _own_functions(getattr(value, "__wrapped__", None))
+
+
+def _add_checks(value: Any) -> None:
+    """Adds the checks to the user's code in a function, a class or an object, until ``run`` returns."""
+    if not _replaced:
+        return
+    kind = value if issubclass(type(value), type) else type(value)
+    bases = [base for base in kind.__mro__ if str(base.__module__).partition(".")[0] not in ("builtins", "windrow")]
+    for member in [value, *(member for base in bases for member in vars(base).values())]:
+        for function in _own_functions(member):
+            if _GLOBAL not in function.__code__.co_names:
+                _recompile(function)
+
+
+def _recompile(function: types.FunctionType) -> None:
     file = function.__code__.co_filename
-    code = _compiled(file, "".join(linecache.getlines(file, function.__globals__))).get(function.__code__)
-    if code is None:
-        return function
-    function.__globals__[_GLOBAL] = sys.modules[__name__]
-    copy = types.FunctionType(
-        code, function.__globals__, function.__name__, function.__defaults__, function.__closure__
-    )
-    copy.__kwdefaults__ = function.__kwdefaults__
-    return copy
+    if code := _compiled(file, "".join(linecache.getlines(file, function.__globals__))).get(function.__code__):
+        function.__globals__[_GLOBAL] = sys.modules[__name__]
+        _replaced[-1].setdefault(function, function.__code__)
+        function.__code__ = code
 
 
 @functools.lru_cache(16)
@@ -364,7 +412,7 @@ class _Checks(ast.NodeTransformer):
             case ast.Call() as call:
                 call.func = _call("guarded", call.func)
             case ast.Attribute(value, name) as attribute:
-                attribute.value = _call("known", value, name)
+                attribute.value = _call("owner", value, name)
             case ast.Subscript() as subscript:
                 subscript.value = _call("known", subscript.value, "[…]")
             case ast.FormattedValue(value, conversion, form) as field if form or conversion in map(ord, "ra"):
@@ -388,5 +436,5 @@ class _Checks(ast.NodeTransformer):
             case ast.withitem(manager) as item:
                 item.context_expr = _call("entered", manager)
             case ast.Match() as statement:
-                statement.subject = _call("constant", statement.subject, "match")
+                statement.subject = _call("matched", statement.subject)
         return node

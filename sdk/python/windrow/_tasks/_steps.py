@@ -256,7 +256,6 @@ class Builder:
         self.sides: list[tuple[Step, list[Step]]] = []  # of each workflow.branch
         self.parallel: list[list[str]] = []  # steps and groups that were listed together, by their places
         self.alternatives: list[list[list[Step]]] = []  # the sides of each branch and choice
-        self.not_none: set[str] = set()  # the codes of the values that an if has taken for not None
         self.fault = ""  # an error that the function must not catch
 
     def steps_in(self, text: str) -> list[Step]:

@@ -116,7 +116,7 @@ def refusal(what: str, fix: str = "") -> DefinitionError:
 
 def explained(error: BaseException) -> BaseException:
     """Returns a refusal for the error with which Python or a library has rejected a value, and other errors unchanged."""
-    names_a_value = re.search(r"\b(Value|Step|_Attribute|_IsNone|_LocalTime)\b", str(error))
+    names_a_value = re.search(r"\b(Value|Step|_Attribute|_LocalTime)\b", str(error))
     if isinstance(error, TypeError) and not isinstance(error, DefinitionError) and names_a_value:
         return refusal(f"use a result or a parameter in this way ({error})")
     if isinstance(error, TypeError) and ">>: 'list' and 'list'" in str(error):
@@ -222,6 +222,8 @@ def _comparison(sign: str, a: Value, b: Any) -> Value:
             return operand(value)
         return f"({value._code} == null ? null : {convert(value)})" if is_equality else convert(value)
 
+    if is_equality and b is None:
+        return Value(f"dyn({a._code}) {sign} null", True, bool)
     if is_equality and not known:
         raise DefinitionError(
             f"{sign} needs to know the type of one side: add a type hint to its task, or compare in a task"
@@ -237,7 +239,7 @@ def _comparison(sign: str, a: Value, b: Any) -> Value:
         return _decimal_comparison(sign, a, b)
     is_empty = type(b) in (list, dict) and not b and known == {type(b)}
     is_choice = len(known) == 1 and _kinds.is_enum(*known)
-    if known in ({str}, {datetime.date}) or (is_equality and (b is None or is_empty or is_choice)):
+    if known in ({str}, {datetime.date}) or (is_equality and (is_empty or is_choice)):
         x, y = operand(a), operand(b)
     elif kinds <= set(_NUMBERS):
         x, y = unless_null(a, _number) if is_equality or isinstance(b, Value) else operand(a), unless_null(b, _number)

@@ -161,7 +161,7 @@ class Workflow(Explained):
             _guard.check_defaults(self.function)
             if inspect.isgeneratorfunction(self.function):
                 raise DefinitionError("its function is a generator, which would never run: remove yield")
-            returned = _guard.guarded(self.function)(**params)
+            returned = _guard.run(self.function, params)
             builder.keep_own_options(self.fields.get("defaults", {}))
             tasks = builder.tasks()
             definition |= {"groups": _steps.final(builder.groups, list(tasks)), "tasks": tasks}
