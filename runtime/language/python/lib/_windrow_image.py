@@ -10,9 +10,10 @@ _warm = False
 
 # The host signs requests to AWS with the credentials and the region of the connection. But boto3 sends none without these.
 # PostgreSQL's drivers need not ask the host for TLS, which saves a round trip. Errors of pydantic have a line for each
-# problem, without addresses of its documentation.
+# problem, without addresses of its documentation. joblib works without processes if it is told to.
 _ENVIRONMENT = {
     "HOME": "/tmp",
+    "JOBLIB_MULTIPROCESSING": "0",
     "PGSSLMODE": "disable",
     "PYDANTIC_ERRORS_INCLUDE_URL": "0",
     "AWS_ACCESS_KEY_ID": "windrow",

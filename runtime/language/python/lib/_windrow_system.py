@@ -15,6 +15,7 @@ NO_PROCESSES = "a task cannot start processes: call other tasks instead, which r
 NO_PROGRAMS = "a task cannot start programs: use a Python package, or a task that is a command module"
 
 _NOBODY = 65534
+_CPU_COUNT = 2  # the least with which a pool of cpu_count() - 1 threads works
 
 
 def on_refusal(kind, name, message):
@@ -52,7 +53,7 @@ def _kill(pid, number):
 
 
 def _complete_os():
-    functions = {"getpid": _windrow.getpid, "kill": _kill, "fork": refuse_process}
+    functions = {"getpid": _windrow.getpid, "kill": _kill, "fork": refuse_process, "cpu_count": lambda: _CPU_COUNT}
     functions |= dict.fromkeys(("getuid", "geteuid", "getgid", "getegid"), lambda: _NOBODY)
     functions |= dict.fromkeys(("system", "execv", "execve", "posix_spawn", "posix_spawnp"), refuse_program)
     functions |= dict.fromkeys(("symlink", "mkfifo"), _refuse_special_file)
@@ -80,6 +81,22 @@ def _complete_socket():
             raise OSError(e.errno, reason) from None
 
     socket.socket.connect = connect
+
+
+def _restore_implicit_loop():
+    """Lets asyncio.get_event_loop() create the main thread's loop, as it did before Python 3.14."""
+    import asyncio
+    import threading
+
+    policy = asyncio.events._BaseDefaultEventLoopPolicy
+    current_loop = policy.get_event_loop
+
+    def get_event_loop(self):
+        if self._local._loop is None and threading.current_thread() is threading.main_thread():
+            self.set_event_loop(self.new_event_loop())
+        return current_loop(self)
+
+    policy.get_event_loop = get_event_loop
 
 
 def _length(items):
@@ -112,3 +129,4 @@ def install():
     random.len = _length
     subprocess.Popen.__init__ = lambda self, args, *more, **options: refuse_program(args)
     multiprocessing.process.BaseProcess.start = refuse_process
+    _restore_implicit_loop()
