@@ -170,6 +170,6 @@ class Unavailable(unittest.TestCase):
         found = run("out = list(sys.modules['job']._missing.packages)", job=job, **{"grpc/__init__.py": ""})
         self.assertEqual(found, ["lacking"])
 
-    def test_upload_names_the_tasks(self):
+    def test_upload_names_the_imported_packages(self):
         warnings = run("_guest.describe(); out = json.loads(calls[-1][1])['warnings']")
-        self.assertEqual(warnings, ["grpcio 1.2 cannot work in the sandbox: it needs threads. These tasks fail if they use it: late, plain"])
+        self.assertEqual(warnings, ["grpcio 1.2 cannot work in the sandbox: it needs threads. Tasks fail if they use it"])

@@ -125,42 +125,20 @@ class Warnings(unittest.TestCase):
             [],
         )
 
-    def test_processes(self):
-        self.assertEqual(
-            lines("""\
-            import asyncio, os, signal, subprocess
-            from subprocess import run as execute
+    def test_variables_that_tasks_read(self):
+        module = load("""\
+            import os
+            from os import getenv
 
-            class Shell:
-                def ls(self):
-                    os.system("ls")
+            NAME = "SHOP_C"
 
             def job():
-                execute(["ls"])
-                subprocess.run(["ls"], stdout=subprocess.PIPE)
-                import multiprocessing
-                from os import system
-                from concurrent.futures import ProcessPoolExecutor
-                asyncio.create_subprocess_exec("ls")
-                return Shell().ls(), signal.SIGTERM, os.path.join("a", "b")
-            """),
-            [6, 9, 10, 11, 12, 13, 14],
-        )
-
-    def test_imports_of_missing_packages(self):
-        self.assertEqual(
-            lines("""\
-            def job():
-                import json
-                from no_such_package.part import name
-                try:
-                    import not_needed
-                except ImportError:
-                    not_needed = None
-                return json, name, not_needed
-            """),
-            [3],
-        )
+                os.environ["SHOP_WRITTEN"] = "1"
+                return os.environ.get("SHOP_A", "default"), getenv("SHOP_B"), os.environ[NAME], os.getenv("SHOP_SET")
+            """)
+        with mock.patch.dict("os.environ", SHOP_SET="1"):
+            (found,) = _warnings.warnings([module.job])
+        self.assertRegex(found, ": SHOP_A, SHOP_B, SHOP_C$")
 
     def test_lazy_objects_stay_as_they_are(self):
         """Django's querysets and settings would otherwise ask the database."""
@@ -180,12 +158,12 @@ class Warnings(unittest.TestCase):
 
     def test_obstacles_belong_to_the_tasks_that_reach_them(self):
         module = load("""\
-            import subprocess
+            import socket
 
             class Invoice:
                 def total(self): ...
                 def to_pdf(self):
-                    subprocess.run(["convert"])
+                    socket.gethostname()
 
             def total():
                 return Invoice().total()
@@ -199,7 +177,7 @@ class Warnings(unittest.TestCase):
             """)
         self.assertEqual(_warnings.warnings([module.total]), [])
         (send,) = _warnings.warnings([module.total, module.send])
-        self.assertIn("usercode.py:6: the sandbox has no processes", send)
+        self.assertIn("usercode.py:6: the host name", send)
 
     def test_imports_in_functions_run_once(self):
         module = load("def job():\n    helper()\ndef helper():\n    import no_such_module\n    from xml import dom\n")

@@ -6,9 +6,10 @@ import os
 import sys
 from typing import Any
 
-from ._checks import _blockers, _connects, _unimported
+from ._checks import _connects, _unimported
 from ._errors import DefinitionError
 from ._sandbox import _user_module
+from ._standins import _missing_files
 
 
 def is_application(entry: str) -> bool:
@@ -18,7 +19,6 @@ def is_application(entry: str) -> bool:
 
 def load_celery(entry: str) -> Any:
     """Imports a Celery application, and returns the module that runs its attempts."""
-    _blockers.check_versions()
     _connects.watch()
     os.environ.setdefault("USE_FAST_LOCALS", "1")  # Celery then keeps the current task in a threading.local
     from .celery import _sandbox
@@ -29,11 +29,13 @@ def load_celery(entry: str) -> Any:
 
 def load_dags(upload: str, layout: dict[str, Any], settings: dict[str, Any] | None = None) -> Any:
     """Imports DAG files, and returns the object that runs their attempts. ``layout`` is the type Airflow of the package runtime/source."""
-    from .airflow import _disk, _folder, _home, _withheld
+    from .airflow import _folder, _home, _withheld
 
-    _disk.volumes = layout.get("volumes", [])
+    for volume in layout.get("volumes", []):
+        _missing_files.shared[volume] = f"tasks do not get the volume {volume}: keep its files in a database or in S3"
     _withheld.watch(layout.get("withheld", []))
     home = _home.move(upload, layout["homes"]) if layout.get("homes") else upload
+    _missing_files.watch(*_home.places)
     folder = _folder.Folder(home, layout["folder"], layout.get("file", ""), settings)
     if layout.get("file"):
         folder.require_all()

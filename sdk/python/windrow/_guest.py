@@ -28,7 +28,17 @@ from ._sandbox import (
     _user_module,
 )
 from ._schema import _json
-from ._standins import _botocore, _compiled, _refusal, _sentry, _site, _sockets, _unavailable
+from ._standins import (
+    _botocore,
+    _compiled,
+    _datagrams,
+    _missing_files,
+    _refusal,
+    _sentry,
+    _site,
+    _sockets,
+    _unavailable,
+)
 from ._tasks import _host, _interrupt, _wait
 from ._tasks._task import Task, tasks
 
@@ -101,6 +111,7 @@ def load() -> int:
             gc.set_threshold(*usual)
         _packages.end_import()
         _process.end_import()
+        _missing_files.end_import()
         _refusal.failure = None  # that of a warm-up
         _renew.find()
         _environment.stop_watching()
@@ -147,6 +158,7 @@ def _load_runtime() -> int:
     if sys.platform == "wasi":
         _refusal.install()
         _sockets.install()
+        _datagrams.install()
     _interrupt.install()
     _warm()
     _renew.find()
@@ -260,6 +272,7 @@ def run() -> int:
             status = int(_runner.run(envelope))
         if status == 0:
             _process.end_attempt()
+            _missing_files.check_end()
         for check in _refusal.final_checks:  # also before a retry, which can succeed
             check()
         if status == 0 and shares:

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import importlib.machinery
-import importlib.metadata
 import importlib.util
 import os
-import re
 import sys
 import time
 from collections.abc import Callable
@@ -16,23 +14,8 @@ from .._errors import DefinitionError
 from .._standins import _unavailable
 from . import _connects, _environment, _missing, _settings
 
-_OLDEST = {"Celery": (5, 3), "Django": (4, 2)}
-
 _SECONDS = 40
 """The processor time after which no further import starts. The host ends one that takes too long, without its findings."""
-
-
-def check_versions() -> None:
-    """Refuses packages that are too old. Most of them would fail on this Python with an error that does not say so."""
-    faults = []
-    for name, oldest in _OLDEST.items():
-        for found in importlib.metadata.distributions(name=name):
-            if tuple(int(part) for part in re.findall(r"\d+", found.version)[:2]) < oldest:
-                faults.append(
-                    f'Windrow does not work with {name} {found.version}: require "{name.lower()}>={oldest[0]}.{oldest[1]}"'
-                )
-    if faults:
-        raise DefinitionError("\n".join(faults))
 
 
 class Search:

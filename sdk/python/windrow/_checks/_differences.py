@@ -7,10 +7,12 @@ import sys
 import types
 from collections.abc import Iterator
 
-from .._standins import _sockets
+from .._standins import _missing_files, _sockets
 from . import _reachable
 
 _HOST_NAMES = ("gethostname", "getfqdn")
+_LISTINGS = ("glob", "iglob", "rglob", "iterdir", "listdir", "scandir", "walk")
+_OLD_FILES = "if other processes add files to this folder, tasks will not see them: keep such files in S3 or a database"
 _LINUX_ERRORS = range(1, 134)  # databases have an errno, too, with larger numbers
 _ERRNO = "error numbers in the sandbox differ from Linux's: compare errno with a constant such as errno.ENOENT"
 _LOCAL_CACHE = 'LocMemCache is empty at the start of each attempt: use Redis or the database in CACHES["default"]'
@@ -19,6 +21,8 @@ _LOCAL_CACHE = 'LocMemCache is empty at the start of each attempt: use Redis or 
 def find(function: types.FunctionType) -> Iterator[tuple[int, str]]:
     """Yields the lines of a function with what differs there."""
     texts = dict.fromkeys(_HOST_NAMES, _sockets.OWN_NAME)
+    if _missing_files.is_watching():  # it cannot tell a complete folder from an outdated copy
+        texts |= dict.fromkeys(_LISTINGS, _OLD_FILES)
     if _is_local_cache(function.__globals__.get("cache")):
         texts["cache"] = _LOCAL_CACHE
     for code in _reachable.codes(function.__code__):

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import dis
 import os
 import re
 import sys
 import time
 import types
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from .. import _traceback
+from . import _reachable
+
+_READERS = frozenset({"environ", "getenv"})
 
 _missing: dict[str, str] = {}
 """The variables that the import has not found. Those in the user's own code have their first place, all others ""."""
@@ -68,13 +73,31 @@ def _place(name: str) -> str:
     return ""
 
 
-def warnings() -> list[str]:
-    """Returns what to know about the variables that the user's code reads, and that do not exist in tasks."""
-    names = [name for name, place in _missing.items() if place and name not in os.environ]
+def _read_by(function: types.FunctionType) -> Iterator[tuple[str, str]]:
+    """Yields the variables that a function names after ``environ`` or ``getenv``, each with its place."""
+    for code in _reachable.codes(function.__code__):
+        if _READERS.isdisjoint(code.co_names):
+            continue
+        steps = [step for step in dis.get_instructions(code) if step.opname != "PUSH_NULL" and step.argval != "get"]
+        for reader, argument, following in zip(steps, steps[1:], steps[2:]):
+            if str(reader.argval) not in _READERS or following.opname == "STORE_SUBSCR":
+                continue
+            name = function.__globals__.get(argument.argval) if argument.opname == "LOAD_GLOBAL" else argument.argval
+            if argument.opname in ("LOAD_CONST", "LOAD_GLOBAL") and type(name) is str:
+                line = getattr(getattr(reader, "positions", None), "lineno", None) or code.co_firstlineno
+                yield name, _traceback.position(code.co_filename, line)
+
+
+def warnings(functions: Iterable[types.FunctionType]) -> list[str]:
+    """Names the variables that do not exist in tasks, although the user's code reads them at its import or in some functions."""
+    places = {name: place for name, place in _missing.items() if place}
+    for name, place in sorted(found for function in functions for found in _read_by(function)):
+        places.setdefault(name, place)
+    names = [name for name in places if name not in set(os.environ)]  # a lookup would count as a read
     if not names:
         return []
     return [
-        f"{_missing[names[0]]}: tasks have no environment variables of your machine. If they need these, set them in pyproject.toml,"
+        f"{places[names[0]]}: tasks have no environment variables of your machine. If they need these, set them in pyproject.toml,"
         f" in the section [tool.windrow.env]: {', '.join(names)}"
     ]
 

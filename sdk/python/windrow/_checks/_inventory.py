@@ -89,7 +89,7 @@ def _main(entry: str, output: str, *modules: str) -> None:
 
     if os.path.isdir("src") and not os.path.exists(os.path.join("src", "__init__.py")):
         sys.path.append(os.path.abspath("src"))
-    app = find_app(entry)
+    app = find_app(entry.removesuffix(":"))
     app.set_current()
     worker = app.Worker(quiet=True, concurrency=1, redirect_stdouts=False)  # noqa: F841 its receivers end with it
     for name in modules:

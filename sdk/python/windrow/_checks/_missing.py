@@ -93,10 +93,10 @@ def _has_handler(frame: types.FrameType) -> bool:
         return False
     if frame.f_globals is vars(_unavailable):  # its hooks do the same for a missing package
         return False
-    return is_caught(frame.f_code, frame.f_lasti)
+    return _is_caught(frame.f_code, frame.f_lasti)
 
 
-def is_caught(code: types.CodeType, offset: int) -> bool:
+def _is_caught(code: types.CodeType, offset: int) -> bool:
     """Reports whether a function handles exceptions at a place in its code."""
     if not hasattr(dis, "_parse_exception_table"):  # before Python 3.11, nobody can tell
         return True

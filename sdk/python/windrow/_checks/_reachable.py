@@ -13,7 +13,7 @@ from typing import Any
 from .._traceback import package
 from ._bytecode import import_statements
 
-CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
+_CALLABLE = (types.FunctionType, types.BuiltinFunctionType, types.MethodType, type)
 
 _SENDS = frozenset({"delay", "delay_on_commit", "apply_async", "apply_async_on_commit", "s", "si", "signature"})
 _COMMON = frozenset(name for kind in (dict, list, set, str) for name in dir(kind))
@@ -159,7 +159,7 @@ def used_modules(function: types.FunctionType) -> Iterator[str]:
     for name in names_of(function) & function.__globals__.keys():
         value = function.__globals__[name]
         kind = type(value)  # unlike isinstance, this does not load lazy objects
-        yield f"{value.__name__ if issubclass(kind, types.ModuleType) else getattr(value if issubclass(kind, CALLABLE) else kind, '__module__', '')}."
+        yield f"{value.__name__ if issubclass(kind, types.ModuleType) else getattr(value if issubclass(kind, _CALLABLE) else kind, '__module__', '')}."
 
 
 def is_own(module: Any) -> bool:

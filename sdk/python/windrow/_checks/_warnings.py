@@ -1,20 +1,20 @@
-"""Finds code that works in an ordinary process, but not in a sandbox. An upload prints it with the file and line."""
+"""Finds code that gets other values in a sandbox, without an error. An upload prints it with the file and line.
+
+These warnings are guesses. There are none for code that fails its attempt with a clear error.
+"""
 
 from __future__ import annotations
 
 import collections
 import dis
-import importlib.util
-import re
 import sys
 import types
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from .._standins import _refusal, _site, _unavailable
 from .._traceback import position
-from . import _connects, _differences, _environment, _missing, _reachable
-from ._bytecode import import_statements
+from . import _connects, _differences, _environment, _reachable
 
 _MAX_WARNINGS = 20
 _MAX_BYTES = 490  # bytes of a warning; a node refuses manifests with longer ones than 500
@@ -30,19 +30,9 @@ _SUMS = [
 ]
 
 _LOST = "loses this value when the attempt ends: keep it in a database or in windrow.state"
-_NO_PROCESSES = "the sandbox has no processes. To work in parallel, start other tasks"
-_PROCESSES = re.compile(
-    r"(subprocess|_posixsubprocess|_?multiprocessing)\..*|os\.(system|popen|fork|exec|spawn|posix_spawn|wait).*"
-    r"|concurrent\..*ProcessPoolExecutor|asyncio\..*create_subprocess_.*|_windrow_system\.refuse_.*"
-)
-"""Names that fail in the sandbox, because it has no processes."""
 
 
-_Check = Callable[[types.FunctionType], Iterable[tuple[int, str]]]
-"""Yields lines of a function with what fails there."""
-
-
-def warnings(tasks: Iterable[Any], *checks: _Check) -> list[str]:
+def warnings(tasks: Iterable[Any]) -> list[str]:
     """Returns what to know about the functions of tasks, and about the user's code that they can call."""
     tasks = list(tasks)
     graph = _reachable.Graph(tasks)
@@ -50,18 +40,19 @@ def warnings(tasks: Iterable[Any], *checks: _Check) -> list[str]:
     found = {
         (function.__code__.co_filename, line, text)
         for function in graph.functions()
-        for line, text in _all(function, function in bound, checks)
+        for line, text in _lost_values(function, function in bound)
     }
     found |= {
         (function.__code__.co_filename, line, text)
         for function in graph.functions()
         for line, text in _differences.find(function)
     }
-    lines = _site.warnings + _environment.warnings() + _connects.warnings() + _refusal.warnings
-    for package, users in _unavailable_packages(graph):
-        names = ", ".join(sorted({getattr(tasks[index], "__name__", "?") for index in graph.tasks(users)}))
-        effect = "These tasks can reach it" if package.optional else "These tasks fail if they use it"
-        lines.append(f"{package}. {effect}: {names}")
+    lines = _site.warnings + _environment.warnings(graph.functions()) + _connects.warnings() + _refusal.warnings
+    lines += [
+        f"{package}. Tasks fail if they use it"
+        for package in _unavailable.packages.values()
+        if not package.optional and any(module in sys.modules for module in package.modules)
+    ]
     lines += [f"{position(file, line)}: {text}" for file, line, text in sorted(found)]
     return limited(lines, _MAX_WARNINGS)
 
@@ -72,32 +63,17 @@ def limited(warnings: list[str], count: int = 49) -> list[str]:
     return lines if len(lines) <= count else [*lines[:count], f"there are {len(lines) - count} more lines like these"]
 
 
-def _unavailable_packages(graph: _reachable.Graph) -> Iterator[tuple[_unavailable.Package, list[types.FunctionType]]]:
-    """Yields each package that cannot work, with the functions that use it or a package that imports it."""
-    if not _unavailable.packages:
-        return
-    used = [(function, set(_reachable.used_modules(function))) for function in graph.functions()]
-    for package in {id(package): package for package in _unavailable.packages.values()}.values():
-        own = [module + "." for module in package.modules]
-        leading = tuple([*own, *(importer + "." for importer in package.importers)])
-        if users := [function for function, modules in used if any(module.startswith(leading) for module in modules)]:
-            yield package, users
-
-
 def _short(text: str) -> str:
     return text if len(text.encode()) <= _MAX_BYTES else text.encode()[:_MAX_BYTES].decode(errors="ignore") + " …"
 
 
-def _all(function: types.FunctionType, is_method: bool, checks: Iterable[_Check]) -> Iterator[tuple[int, str]]:
+def _lost_values(function: types.FunctionType, is_method: bool) -> Iterator[tuple[int, str]]:
     names = function.__globals__
     for code in _reachable.codes(function.__code__):
         if _is_worth_reading(code, names):
             steps = list(dis.get_instructions(code))
-            yield from _faults(code, steps, names)
+            yield from _changed_globals(code, steps, names)
             yield from _counters(steps, names, code.co_varnames[0] if is_method and code.co_argcount else None)
-        yield from _failing_imports(code)
-    for check in checks:
-        yield from check(function)
 
 
 def _is_worth_reading(code: types.CodeType, names: dict[str, Any]) -> bool:
@@ -105,16 +81,13 @@ def _is_worth_reading(code: types.CodeType, names: dict[str, Any]) -> bool:
     operations = set(code.co_code[::2])
     if _STORE_GLOBAL in operations or (operations & _STORES and any(sign in code.co_code for sign in _SUMS)):
         return True
-    values = [names[name] for name in code.co_names if name in names]
-    return any(
-        _is_empty_container(value)
-        or any(_about(value, name) for name in (code.co_names if type(value) is types.ModuleType else [""]))
-        for value in values
-    )
+    return any(_is_empty_container(names.get(name)) for name in code.co_names)
 
 
-def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str, Any]) -> Iterator[tuple[int, str]]:
-    """Yields the lines of a function with what is wrong there."""
+def _changed_globals(
+    code: types.CodeType, steps: list[dis.Instruction], names: dict[str, Any]
+) -> Iterator[tuple[int, str]]:
+    """Yields the lines of a function that change a global variable."""
     line = code.co_firstlineno
     read: set[str] = set()
     starts: dict[Any, str] = {}  # containers by the place where their names begin
@@ -125,8 +98,6 @@ def _faults(code: types.CodeType, steps: list[dis.Instruction], names: dict[str,
         if step.opname == "LOAD_GLOBAL":
             read.add(name)
             value, member = names.get(name), str(after.argval) if after and after.opname.startswith("LOAD_") else ""
-            if text := _about(value, member):
-                yield line, text
             if _is_empty_container(value):
                 starts[where and where[0::2]] = name
                 if member in _CHANGES:
@@ -150,38 +121,6 @@ def _counters(steps: list[dis.Instruction], names: dict[str, Any], task: str | N
             before = steps[max(index - 3, 0) : index]
             if any(other.opname == "BINARY_OP" and other.argrepr in _COUNTS for other in before):
                 yield where.lineno, _lost(starts[where[0::2]])
-
-
-def _failing_imports(code: types.CodeType) -> Iterator[tuple[int, str]]:
-    """Yields the imports in a function that are about processes, and those that will fail unless the function is prepared for that."""
-    for at, module, level, members in import_statements(code):
-        package = module.partition(".")[0]
-        if any(_PROCESSES.fullmatch(f"{module}.{member}") for member in ("", *members)):
-            text = _NO_PROCESSES
-        elif (
-            level
-            or package in sys.modules
-            or _missing.is_caught(code, 2 * at)
-            or _unavailable.find(package)
-            or importlib.util.find_spec(package)
-        ):
-            continue
-        else:
-            text = f"No module named {package!r}, so this import will fail"
-        yield next(line for start, end, line in code.co_lines() if start <= 2 * at < end) or code.co_firstlineno, text
-
-
-def _about(value: Any, member: str) -> str:
-    """Returns what to know about a function or class, or about the member of a module."""
-    if type(value) is types.ModuleType:
-        name = f"{value.__name__}.{member}"
-    elif issubclass(type(value), _reachable.CALLABLE):
-        name = f"{value.__module__}.{value.__name__}"
-    else:
-        return ""
-    if _PROCESSES.fullmatch(name) and not member.isupper():  # constants exist
-        return _NO_PROCESSES
-    return ""
 
 
 def _is_empty_container(value: Any) -> bool:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import json
+import os
 import shutil
 import signal
 import sys
@@ -49,13 +50,11 @@ _PROBES = (
     "distro",  # lsb_release
     "django.utils.version",  # git, for a development version
     "google.auth._cloud_sdk",  # gcloud
-    "joblib._multiprocessing_helpers",  # a semaphore
     "matplotlib.font_manager",  # fc-list
     "numpy.testing",  # lscpu
     "platform",  # uname and file
     "sentry_sdk.utils",  # git, for the release
     "tarfile",  # a symbolic link, instead of which it copies the file
-    "tqdm.std",  # a lock between processes
     "uuid",  # ifconfig and ip
 )
 """Modules that only try whether a program or a process is available, and work without it."""
@@ -116,15 +115,32 @@ def report(kind: str, name: str, message: str) -> None:
 
     It returns if the code can do without it, and during the upload. The caller then raises an ordinary error.
     """
-    if _is_optional(kind, name) or _is_probe():
+    if is_optional(kind, name) or _is_probe():
         return
-    place = _traceback.place(_with_stack(Fatal(message)).__traceback__)
-    problem = f"{place}: {message}" if place else message
-    fix = f'add "{name}" to optional-{kind}s in [tool.windrow]'
     if in_attempt:
-        stop(Fatal(f"{problem}. If the task can do without it, {fix}", type=_ERROR_TYPES[kind]))
-    if place:
-        warnings.append(f"{problem}. The import has continued without it. If that is intended, {fix}")
+        stop(error_for(kind, name, message))
+    if place := _place():
+        warnings.append(
+            f"{place}: {message}. The import has continued without it. If that is intended, {_setting(kind, name)}"
+        )
+
+
+def error_for(kind: str, name: str, message: str) -> Fatal:
+    """Returns the refusal of the project's current line."""
+    text = f"{_place()}: {message}".removeprefix(": ")
+    if kind in ("host", "path"):
+        text += f". If the task can do without it, {_setting(kind, name)}"
+    elif name != "multiprocessing":  # a pool has no fallback, so the setting would only change its error
+        text += f". If your code has a fallback for this, {_setting(kind, name)}"
+    return Fatal(text, type=_ERROR_TYPES[kind])
+
+
+def _place() -> str:
+    return _traceback.place(_with_stack(Fatal("")).__traceback__)
+
+
+def _setting(kind: str, name: str) -> str:
+    return f'add "{name}" to optional-{kind}s in [tool.windrow]'
 
 
 def refuse_part(package: str, error: Exception) -> NoReturn:
@@ -139,9 +155,10 @@ def is_in(path: str, *folders: str) -> bool:
     return any(f"{path}/".startswith(f"{folder.rstrip('/')}/") for folder in folders)
 
 
-def _is_optional(kind: str, name: str) -> bool:
+def is_optional(kind: str, name: str) -> bool:
+    """Reports whether the project can do without something. Its relative paths start at its own folder."""
     if kind == "path":
-        return is_in(name, *optional[kind])
+        return is_in(name, *(os.path.normpath(os.path.join(_traceback.root, path)) for path in optional[kind]))
     return any(name.endswith(entry[1:]) if entry.startswith("*") else name == entry for entry in optional[kind])
 
 

@@ -12,6 +12,7 @@ from . import _refusal
 _LOOPS = (
     ("sentry_sdk.monitor", "_ensure_running"),
     ("sentry_sdk.sessions", "_ensure_running"),
+    ("sentry_sdk.metrics", "_flush_loop"),
     ("sentry_sdk._batcher", "_flush_loop"),
     ("sentry_sdk._log_batcher", "_flush_loop"),
     ("sentry_sdk._metrics_batcher", "_flush_loop"),
@@ -71,4 +72,6 @@ def flush() -> None:
 
 def _client() -> Any:
     sdk: Any = sys.modules.get("sentry_sdk")
-    return sdk and sdk.get_client()
+    if hasattr(sdk, "get_client"):
+        return sdk.get_client()
+    return sdk and sdk.Hub.current.client  # before version 2

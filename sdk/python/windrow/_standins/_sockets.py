@@ -18,7 +18,7 @@ from typing import Any, NoReturn
 
 from .. import _traceback
 from .._tasks import _host
-from . import _refusal
+from . import _datagrams, _refusal
 
 _CONNECTORS = ("socket", "urllib3.util.connection", "redis.connection", "psycopg._conninfo_attempts")
 """These modules only connect to the addresses that they resolve, so a placeholder saves them a host call."""
@@ -113,7 +113,9 @@ def _by_name(address: Any) -> Any:
 
 
 def getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0) -> list[Any]:
-    if host and type in (socket.SOCK_DGRAM, socket.SOCK_RAW):
+    if host and type == socket.SOCK_DGRAM:
+        return [_udp_address(os.fsdecode(host), port)]
+    if host and type == socket.SOCK_RAW:
         _refusal.report("package", "socket", _ONLY_TCP)
     if host and (family == socket.AF_INET6 or _is_public_ipv6(os.fsdecode(host))):
         _refusal.report("package", "socket", "a task cannot use IPv6 addresses: connect by name")
@@ -124,8 +126,19 @@ def getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: int
     return [(*kind, (found, address[1])) for found in _addresses(host, int(address[1]))]
 
 
+def _udp_address(host: str, port: Any) -> Any:
+    """Returns an item of getaddrinfo with a placeholder. No packet leaves the sandbox, so clients need no real address."""
+    if _project_line():
+        _datagrams.check((host, port))
+    address = _getaddrinfo(host, port, socket.AF_INET, socket.SOCK_STREAM)[0][4]
+    _datagrams.hosts[str(address[0])] = host
+    return socket.AF_INET, socket.SOCK_DGRAM, socket.IPPROTO_UDP, "", address
+
+
 def gethostbyname(host: Any) -> str:
-    return _addresses(host)[0]
+    address = _addresses(host)[0]
+    _datagrams.hosts[address] = os.fsdecode(host)
+    return address
 
 
 def gethostbyname_ex(host: Any) -> tuple[str, list[str], list[str]]:

@@ -41,8 +41,6 @@ class Package:
     reason: str
     optional: bool
     """The project has said that its tasks can do without it."""
-    importers: set[str] = dataclasses.field(default_factory=set)
-    """The other packages that have imported it."""
     tried: bool = False
     """Its Python files have been imported, and could not do without its compiled code."""
 
@@ -89,7 +87,7 @@ def _refuse(member: Any, *_: Any) -> NoReturn:
     advice = (
         ""
         if package.optional
-        else f'. If the task can do without it, add "{package.package}" to optional-packages in [tool.windrow]'
+        else f'. If your code has a fallback for this, add "{package.package}" to optional-packages in [tool.windrow]'
     )
     error = Fatal(f"{member.__qualname__} was used, but {package}{advice}", type="unavailable_package")
     if not package.optional and not _is_defining():
@@ -257,13 +255,6 @@ def _check_import(name: str) -> Package | None:
     package = find(name) if _is_replaced(name) else None
     if package and _has_fallback(package.optional):
         raise ModuleNotFoundError(str(package), name=name)
-    if package:
-        package.importers.update(
-            filter(
-                None,
-                (package_of(frame.f_code.co_filename) for frame in _frames() if frame.f_code.co_name == "<module>"),
-            )
-        )
     return package
 
 

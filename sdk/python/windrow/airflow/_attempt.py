@@ -13,7 +13,7 @@ from typing import Any
 
 from .._errors import Cancelled, Fatal, Skip
 from .._sandbox import _soft_limit
-from .._standins import _refusal
+from .._standins import _missing_files, _refusal
 from .._tasks import _interrupt, _state, _wait
 from .._tasks._context import context as attempt
 from . import (
@@ -187,6 +187,8 @@ def _run(task: Any, ti: Any) -> Any:
         finally:
             _soft_limit.stop()
             _refusal.stop_if_refused()  # before the callbacks for a success or a retry
+        _missing_files.check_end()
+        _refusal.stop_if_refused()
         _disk.record(has_failed=False)
         if describes_outlets(task):
             context["outlet_events"].emit(ti.task.outlets)

@@ -25,7 +25,7 @@ from typing import Any, NoReturn
 from .. import _traceback
 from .._errors import Fatal, Retry
 from .._sandbox import _shared_files
-from .._standins import _refusal
+from .._standins import _missing_files, _refusal
 from .._tasks._state import State, state
 from . import _placeholder
 
@@ -35,9 +35,6 @@ _EVENTS = frozenset(
     "open sqlite3.connect os.rename os.remove os.listdir os.scandir glob.glob pathlib.Path.glob".split()
 )
 _HELPERS = ("genericpath", "posixpath", "pathlib", "os", "windrow")
-
-volumes: list[str] = []
-"""The folders in which the project's Airflow has files that the upload lacks."""
 
 _ti: Any = None
 _read: set[str] = set()
@@ -163,11 +160,11 @@ def _check(path: str, is_listed: bool = False, known: int | None = None) -> None
     if path in _replaced:
         return
     _read.add(path)
-    _check_volume(path)
+    _missing_files.check_shared(path)
     if not (entry := _entries(os.path.dirname(path)).get(os.path.basename(path))):
         return
     run, task, version = entry
-    if version == _shared_files.FOLDER and (not is_listed or os.access(path, os.F_OK)):
+    if version == _shared_files.FOLDER and (not is_listed or _missing_files.exists(path)):
         return
     if run == _ti.dag_run.id and task is None:
         _refuse(path, "a failed attempt or a task of a loop")
@@ -177,19 +174,14 @@ def _check(path: str, is_listed: bool = False, known: int | None = None) -> None
         _refuse(path, "another run")
 
 
-def _check_volume(path: str, is_listed: bool = False) -> None:
-    """Fails a task that would conclude from an empty volume that there is no work."""
-    for volume in volumes:
-        if _refusal.is_in(path, volume) and (is_listed or not os.access(path, os.F_OK)):
-            _refusal.report(
-                "path", volume, f"tasks do not get the volume {volume}: keep its files in a database or in S3"
-            )
+def _split(pattern: str) -> tuple[str, str]:
+    """Returns the folder that a pattern lists first, and the part of the pattern that applies there."""
+    return os.path.split(re.sub(r"([*?[][^/]*)/.*", r"\1", pattern))
 
 
 def _matches(pattern: str) -> list[str]:
     """Returns the changed files that match the first part of a pattern with a wildcard."""
-    folder, name = os.path.split(re.sub(r"([*?[][^/]*)/.*", r"\1", pattern))
-    _check_volume(folder, is_listed=True)
+    folder, name = _split(pattern)
     return [os.path.join(folder, found) for found in fnmatch.filter(_entries(folder), name)]
 
 
@@ -220,8 +212,22 @@ def record_script(accesses: list[dict[str, str]], known: int, own: dict[str, str
         for found in _matches(path) if kind == "list" else [path]:
             if replaced.isdisjoint([found, *map(str, PurePosixPath(found).parents)]):
                 _check(found, is_listed=kind == "list", known=known)
+    _check_missing(accesses)
     _read.clear()
     _record(dict(changes), has_failed=False)
+
+
+def _check_missing(accesses: list[dict[str, str]]) -> None:
+    """Applies the check for missing files to a script that has ended."""
+    if not _refusal.in_attempt:
+        return
+    written = (access["path"] for access in accesses if access["kind"] in ("replace", "append"))
+    _missing_files.deleted.update(path for path in written if not _missing_files.exists(path))
+    for access in accesses:
+        if access["kind"] == "list":
+            _missing_files.check_command(_split(access["path"])[0], _missing_files.Use.LIST)
+        else:
+            _missing_files.check_command(access["path"], _missing_files.Use.OPEN)
 
 
 def record(has_failed: bool) -> None:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .. import _traceback
+from .._standins import _missing_files
 from .._tasks import _host
 from ._exceptions import AirflowTaskTimeout
 
@@ -105,8 +106,10 @@ class Reads:
 
     def _called(self, code: types.CodeType, offset: int, function: Any, first: Any) -> Any:
         """Receives each call of the user's code, and the first one at each place in other code."""
+        if type(function) is _missing_files.Watched:
+            function = function.function
         kind = type(function)  # isinstance would evaluate lazy objects
-        if code.co_filename.startswith("<frozen importlib"):
+        if code.co_filename.startswith(("<frozen importlib", _missing_files.watch.__code__.co_filename)):
             pass
         elif kind in (types.BuiltinFunctionType, types.MethodDescriptorType) and (what := _source(function)):
             return self._note(what)

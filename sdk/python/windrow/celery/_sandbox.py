@@ -12,11 +12,9 @@ from celery import signals
 from celery._state import _set_task_join_will_block
 from celery.app import trace
 from celery.app.task import Context
-from celery.app.utils import find_app
 from celery.utils.log import get_logger
 
 from .._checks import _reachable, _warnings
-from .._errors import DefinitionError
 from .._sandbox import _failure as _sdk_failure
 from .._sandbox import _manifest as _sdk_manifest
 from .._sandbox import _run
@@ -24,8 +22,9 @@ from .._schema import _json
 from .._standins import _missing_files, _sentry
 from .._tasks import _host
 from .._tasks._task import tasks as sdk_tasks
-from ..django import _databases, _files, _setup
+from ..django import _databases, _setup
 from . import (
+    _application,
     _attempt,
     _background,
     _beat,
@@ -58,10 +57,7 @@ def load(entry: str) -> None:
     _leftovers.watch()
     _background.watch()
     _databases.install_drivers()
-    module, _, name = entry.partition(":")
-    if not hasattr(importlib.import_module(module), name):  # find_app would hide each AttributeError
-        raise DefinitionError(f"the module {module} has no {name}: name your Celery application as for `celery -A`")
-    app = _app = find_app(entry, imp=importlib.import_module)
+    app = _app = _application.find(entry.removesuffix(":"))
     app.set_default()
     app.set_current()
     with _setup.checks_of_worker():
@@ -152,7 +148,7 @@ def manifest() -> dict[str, Any]:
         found["schedules"] = [*found.get("schedules", []), *schedules]
     moved = [_manifest.function(task) for task in _manifest.own(_app) if not _migration.of(_app).stays(task.name)]
     own = [*_manifest.left_out(_app), *_databases.faults, *warnings(), *found.get("warnings", ())]
-    found["warnings"] = _warnings.limited([*own, *_warnings.warnings(moved, _files.faults)])
+    found["warnings"] = _warnings.limited([*own, *_warnings.warnings(moved)])
     return {name: value for name, value in found.items() if value}
 
 

@@ -23,7 +23,7 @@ from kombu.exceptions import EncodeError
 
 from .. import _duration, _errors, _traceback
 from .._sandbox import _soft_limit
-from .._standins import _refusal
+from .._standins import _missing_files, _refusal
 from .._tasks import _host, _inspect
 from . import (
     _attempt,
@@ -405,7 +405,7 @@ def check_before_success(task: Any) -> None:
         finally:
             attempt.in_function = False
         if _refusal.in_attempt:
-            for check in (*_refusal.final_checks, _leftovers.check):
+            for check in (*_refusal.final_checks, _missing_files.check_end, _leftovers.check):
                 check()
             if refusal := _refusal.current():
                 raise refusal

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import dis
 import functools
 import os
 import tempfile
-import types
 from collections.abc import Iterator
 from typing import Any, NoReturn
 
-from .._checks import _reachable
 from .._errors import Fatal
 from .._standins import _missing_files, _refusal
 
@@ -18,18 +15,10 @@ _STATIC = "/app/.windrow/static"
 """The push lists the static files that it has left out in this file."""
 
 _ADVICE = 'tasks share no files with your machines: set STORAGES["default"] to a storage for S3, such as storages.backends.s3.S3Storage'
-_NAMES = frozenset({"default_storage", "MEDIA_ROOT", "FileSystemStorage", "ContentFile"})
-_METHODS = frozenset({"save", "open", "read", "chunks", "delete", "path", "size", "file"})
-
-_local_fields: set[str] = set()
-"""The names of the fields of models whose files are in a FileSystemStorage."""
-_is_default_local = False
 
 
 def guard() -> None:
     """Watches all instances of FileSystemStorage, the folder MEDIA_ROOT, and the search for static files."""
-    global _is_default_local
-    from django.apps import apps
     from django.conf import settings
     from django.core.files.storage import FileSystemStorage
 
@@ -54,13 +43,6 @@ def guard() -> None:
         _refusal.final_checks.append(functools.partial(_check_unchanged, root, dict(_files(root))))
     if os.path.exists(_STATIC):
         _guard_static()
-    _is_default_local = settings.STORAGES.get("default", {}).get("BACKEND", "").endswith(".FileSystemStorage")
-    for field in (
-        field for model in apps.get_models() for field in model._meta.concrete_fields if "storage" in vars(field)
-    ):
-        kind = type(field.storage)
-        if issubclass(kind, FileSystemStorage) or (kind.__name__ == "DefaultStorage" and _is_default_local):
-            _local_fields.add(field.name)
 
 
 def _fail(message: str) -> NoReturn:
@@ -132,25 +114,3 @@ def _check_static(name: str) -> None:
                 _fail(
                     f"the static file {path} was not uploaded: list it as include in [tool.windrow] of pyproject.toml"
                 )
-
-
-def faults(function: types.FunctionType) -> Iterator[tuple[int, str]]:
-    """Yields the first line of a function that uses such files."""
-    for code in _reachable.codes(function.__code__):
-        names = _NAMES if _is_default_local else _NAMES - {"default_storage", "ContentFile"}
-        if names.isdisjoint(code.co_names) and (
-            _local_fields.isdisjoint(code.co_names) or _METHODS.isdisjoint(code.co_names)
-        ):
-            continue
-        steps = [
-            step
-            for step in dis.get_instructions(code)
-            if step.opname in ("LOAD_GLOBAL", "LOAD_ATTR", "LOAD_METHOD", "LOAD_FAST", "IMPORT_FROM")
-        ]
-        for step, after in zip(steps, [*steps[1:], steps[0]]):
-            is_field = (
-                step.opname == after.opname == "LOAD_ATTR" and step.argval in _local_fields and after.argval in _METHODS
-            )
-            if is_field or step.argval in names:
-                yield getattr(getattr(step, "positions", None), "lineno", None) or code.co_firstlineno, _ADVICE
-                return

@@ -9,7 +9,6 @@ import os
 import re
 from typing import Any
 
-from .._checks import _blockers
 from .._errors import DefinitionError
 from .._sandbox import _user_module
 from .._standins import _missing_files
@@ -25,7 +24,6 @@ def load(folder: str) -> None:
         os.environ["DJANGO_SETTINGS_MODULE"] = _settings(
             os.path.join(_user_module.folder_of("manage", folder), "manage.py")
         )
-    _blockers.check_versions()
     _missing_files.watch()
     _databases.install_drivers()
     import django
