@@ -57,7 +57,8 @@ type Manifest struct {
 	OptionalPaths    []string `json:"optional_paths,omitempty"`
 	OptionalHosts    []string `json:"optional_hosts,omitempty"`
 	// Entry is the module to import ("shop.tasks") in Python, and the path of the file to
-	// load ("src/index.js") in JavaScript.
+	// load ("src/index.js") in JavaScript. A colon marks a Celery application: "shop.celery:app",
+	// or "shop:" if Celery searches for it.
 	Entry string `json:"entry"`
 	// WarmUp names a Python function, such as "shop.warm:up", that runs once after the import. Attempts start from its effects.
 	WarmUp string `json:"warm_up,omitempty"`

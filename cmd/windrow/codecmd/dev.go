@@ -113,7 +113,7 @@ func (d *devSession) place(args []string) error {
 	if len(args) > 0 {
 		d.path = args[0]
 	}
-	dir, entry := loader.CeleryApp(d.path)
+	dir, entry := project.CeleryApp(d.path)
 	switch info, err := os.Stat(dir); {
 	case err != nil:
 		return cli.AsUsage(err)
@@ -261,7 +261,7 @@ func (d *devSession) try(ctx context.Context) error {
 // watched returns a function for the current state of the code: that of a folder,
 // or of a file with the files that it imports.
 func (d *devSession) watched(ctx context.Context) func() map[string]stamp {
-	dir, _ := loader.CeleryApp(d.path)
+	dir, _ := project.CeleryApp(d.path)
 	if info, err := os.Stat(dir); err == nil && info.IsDir() {
 		return func() map[string]stamp { return snapshot(dir) }
 	}

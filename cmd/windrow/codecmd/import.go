@@ -20,6 +20,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/loader"
+	"github.com/windrow-dev/windrow/cmd/windrow/project"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	"github.com/windrow-dev/windrow/sdk/python"
 )
@@ -120,9 +121,9 @@ func (g *Group) importKind(kind, argument, short, example, long string) *cobra.C
 		Example: "  " + example,
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir, entry := loader.CeleryApp(args[0])
+			dir, entry := project.CeleryApp(args[0])
 			if kind == "celery" && entry == "" {
-				return cli.Usagef("%q does not name a Celery application: write proj.celery:app, as for `celery -A`", args[0])
+				return cli.Usagef("%q does not name a Celery application: in the folder where you start your workers, write its module and variable, as in proj.celery:app", args[0])
 			}
 			if compare {
 				program = cmp.Or(program, workerPython(dir))

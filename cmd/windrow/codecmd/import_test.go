@@ -5,7 +5,7 @@ import "testing"
 func TestProjectReport_text(t *testing.T) {
 	r := projectReport{
 		Parts:       []projectPart{{Kind: "task", Name: "shop.add"}},
-		Warnings:    []string{"shop.py:9: the sandbox has no processes"},
+		Warnings:    []string{"shop.py:9: seen loses this value"},
 		Hosts:       []string{"api.example.com"},
 		inventory:   &inventory{},
 		Connections: []string{"warehouse"},
@@ -20,7 +20,7 @@ func TestProjectReport_text(t *testing.T) {
   task shop.add
 
 These lines behave differently:
-  shop.py:9: the sandbox has no processes
+  shop.py:9: seen loses this value
 
 Create these connections, unless they exist:
   windrow connection set db postgresql://app@db.internal:5433/shop --ask-password

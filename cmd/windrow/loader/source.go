@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -50,7 +49,7 @@ func Open(ctx context.Context, a *cli.App, path string, o Options) (*Code, error
 	if path == "-" {
 		return &Code{Reader: a.In, Path: path, Close: func() {}}, nil
 	}
-	dir, entry := CeleryApp(path)
+	dir, entry := project.CeleryApp(path)
 	commit := CommitOf(ctx, dir)
 	if o.BuildIn != "" && entry == "" && NeedsCompiler(path) {
 		dir, err := filepath.Abs(path)
@@ -79,18 +78,6 @@ func Open(ctx context.Context, a *cli.App, path string, o Options) (*Code, error
 		return nil, &SourceError{Err: err}
 	}
 	return &Code{Reader: bytes.NewReader(script.Bytes), Path: path, Script: script, commit: commit, Close: func() {}}, nil
-}
-
-// celeryAppPattern matches the name of a Celery application as in `celery -A`.
-var celeryAppPattern = regexp.MustCompile(`^[A-Za-z_][\w.]*:[A-Za-z_]\w*$`)
-
-// CeleryApp splits a path such as shop/proj.celery:app into the folder and the Celery
-// application in it. For all other paths, the application is empty.
-func CeleryApp(path string) (dir, entry string) {
-	if _, err := os.Stat(path); err == nil || !celeryAppPattern.MatchString(filepath.Base(path)) {
-		return path, ""
-	}
-	return filepath.Dir(path), filepath.Base(path)
 }
 
 // NeedsCompiler reports whether a folder contains a program that build can
@@ -238,7 +225,7 @@ func ModuleName(path string) string {
 	if path == "-" {
 		return ""
 	}
-	dir, entry := CeleryApp(path)
+	dir, entry := project.CeleryApp(path)
 	own, ofProject := project.Names(dir)
 	if own != "" || ofProject != "" && entry == "" {
 		return cmp.Or(own, ofProject)

@@ -248,17 +248,11 @@ func (p *composeProject) start(s *service) container {
 	return c
 }
 
-// readEnvFile reads the lines NAME=VALUE of a file, if it exists.
+// readEnvFile returns the variables of a file such as .env, if it exists.
 func readEnvFile(file string) map[string]variable {
-	text, _ := readSmall(file)
 	env := map[string]variable{}
-	for _, line := range requirementLines(text) {
-		name, value, _ := strings.Cut(strings.TrimPrefix(line, "export "), "=")
-		name = strings.TrimSpace(name)
-		// Names are shown to the user, so the last line of a key in base64 must not count as one.
-		if syntax.ValidName(name) && strings.Trim(value, `="'`) != "" {
-			env[name] = variable{value: strings.Trim(value, `"' `), local: true}
-		}
+	for name, value := range readDotenv(file) { // order: each is set alone
+		env[name] = variable{value: value, local: true}
 	}
 	return env
 }

@@ -129,17 +129,6 @@ func TestCopyIndexSettings_givesMembersTheIndexOfTheirWorkspace(t *testing.T) {
 	}
 }
 
-func TestCheckFrameworks_refusesOnlyWhatCannotWork(t *testing.T) {
-	for line, works := range map[string]bool{
-		"Django==3.2.19": false, "django>=3,<4.2": false, "django~=4.1.0": false, "celery[redis]==5.2.*": false,
-		"django==4.2": true, "django~=4.1": true, "celery==5.*": true, "django<5": true, "django==3.2; python_version < '3.8'": true, "django-x==1": true,
-	} {
-		if err := checkFrameworks(requirements{lines: []string{line}}); (err == nil) != works {
-			t.Errorf("%s: got %v", line, err)
-		}
-	}
-}
-
 // The expected values are those of Python's package packaging.
 func TestNormalVersion(t *testing.T) {
 	for version, want := range map[string]string{

@@ -42,8 +42,7 @@ const unavailableFile = ".windrow/unavailable.json"
 type installed struct {
 	Unavailable []Unavailable `json:"unavailable"`
 	Notes       []string      `json:"notes"` // for each push
-	// Impossible has the pins of those Unavailable packages that work in another version, each with the pins for that.
-	Impossible map[string][]string `json:"impossible"`
+	BadPins     []badPin      `json:"bad_pins"`
 	// OwnNumpy reports that it has a numpy with our patch.
 	OwnNumpy bool `json:"own_numpy"`
 	// Packages contains the names in the archive of the files of each package.
@@ -161,7 +160,7 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 	if err := os.MkdirAll(filepath.Join(dir, "site"), 0o700); err != nil {
 		return err
 	}
-	site := installed{Notes: slices.Concat(notes, r.notes), Impossible: map[string][]string{}}
+	site := installed{Notes: slices.Concat(notes, r.notes), BadPins: r.badPins()}
 	for _, d := range r.sorted() {
 		if old := r.wanted[d.name]; old != nil && old.version != d.version {
 			reason := "because another package has changed"
@@ -179,9 +178,6 @@ func writeInstalled(dir string, r *resolver, notes []string) error {
 			files = d
 			a := r.alternatives[d.pin()]
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), whyUnavailable(d, a)})
-			if a.advised.version != "" {
-				site.Impossible[d.pin()] = append(r.replacedNeeds(d), a.overrides()...)
-			}
 		} else if library := systemLibraries[d.name]; library != "" {
 			site.Unavailable = append(site.Unavailable, Unavailable{d.name, d.knownVersion(), d.modules(), "it loads the system's library " + library})
 		} else if d.name == "numpy" && files.local {
@@ -298,7 +294,7 @@ func openCache(dir string) (string, error) {
 // because the files can change.
 func (r *requirements) key(local []wheel.File, o Options) (key string, reusable bool) {
 	h := sha256.New()
-	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 16, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
+	fmt.Fprintf(h, "%d %s %q %q %q %q %d\n", 17, pythonVersion, r.lines, r.limits, o.Build, o.WheelIndex, r.lock) // increase the number if the result changes
 	fmt.Fprintln(h, r.members)
 	if r.own != nil {
 		fmt.Fprintln(h, r.own.name)

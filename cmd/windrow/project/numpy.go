@@ -11,7 +11,8 @@ import (
 )
 
 // integerNote warns of a numpy without our patch, because larger results are wrong without an error.
-const integerNote = "the whole numbers of this numpy have 32 bits: for results above 2,147,483,647, use dtype=np.int64, or the numpy that comes with Windrow"
+const integerNote = "the numpy from the source that you chose has 32-bit integers, which overflow silently above 2,147,483,647: " +
+	"use dtype=np.int64, or remove that source to get the numpy that comes with Windrow"
 
 // narrowCall matches calls whose results have 32 bits in our numpy and pandas, too, but 64 on Linux: positions, counts, and
 // the draws of the old random functions. A match in a comment, or of another function with such a name, only costs a line.

@@ -25,8 +25,8 @@ func TestInstall_warnsOfNarrowResultsOnlyWithNumpy(t *testing.T) {
 		save(t, s.dir, "rank.py", []byte("order = scores.argsort()\n"))
 		s.publish("numpy-2.6", linux)
 		s.ship("numpy-2.6")
-		s.publish("six-1", pure)
-		s.expect("six 1 pure", "six")
+		s.publish("tea-1", pure)
+		s.expect("tea 1 pure", "tea")
 		s.expectNotes()
 		for range 2 { // also from the cache
 			s.expect("numpy 2.6 wheelhouse*", "numpy")

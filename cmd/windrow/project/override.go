@@ -2,8 +2,8 @@ package project
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -34,13 +34,56 @@ func (r *requirements) overridden(override []string, note func(string)) (require
 	return req, nil
 }
 
-// overrideAdvice returns one line for all of installed.Impossible.
-func overrideAdvice(impossible map[string][]string) string {
-	pins := slices.Concat(slices.Collect(maps.Values(impossible))...)
-	slices.Sort(pins)
-	return fmt.Sprintf(`these versions have no wheel for the sandbox, so tasks that use them fail: %s. To use others, whose results can differ, `+
+// badPin is a chosen version that cannot work, although another one can.
+type badPin struct {
+	Pin    string `json:"pin"`
+	Reason string `json:"reason"`
+	// Override has the lines for the setting override that select the other version.
+	Override []string `json:"override"`
+	// Refused reports that the push must stop.
+	Refused bool `json:"refused"`
+}
+
+// badPins returns all such versions, in the order of their names.
+func (r *resolver) badPins() (pins []badPin) {
+	for _, d := range r.sorted() {
+		a := r.alternatives[d.pin()]
+		if a == nil || a.advised.version == "" {
+			continue
+		}
+		pin := badPin{Pin: d.pin(), Reason: "no wheel for the sandbox", Override: append(r.replacedNeeds(d), a.overrides()...)}
+		if d.isOutdated() {
+			pin.Reason, pin.Refused = "too old for Python 3.14", outdated[d.name].refused
+		}
+		pins = append(pins, pin)
+	}
+	return pins
+}
+
+// reportBadPins names all bad pins in one note or error. It proposes a value that can replace the current setting override.
+func reportBadPins(pins []badPin, current []string, note func(string)) error {
+	if len(pins) == 0 {
+		return nil
+	}
+	var names, override []string
+	for _, pin := range pins {
+		names = append(names, pin.Pin+" ("+pin.Reason+")")
+		override = append(override, pin.Override...)
+	}
+	for _, line := range current {
+		if !slices.ContainsFunc(override, func(other string) bool { return nameOf(other) == nameOf(line) }) {
+			override = append(override, line)
+		}
+	}
+	slices.Sort(override)
+	text := fmt.Sprintf(`these versions cannot work in tasks: %s. To use others, whose results can differ, `+
 		`set override = ["%s"] in [tool.windrow] of pyproject.toml, and first run your own tests with these versions on Python 3.14`,
-		strings.Join(slices.Sorted(maps.Keys(impossible)), ", "), strings.Join(slices.Compact(pins), `", "`))
+		strings.Join(names, ", "), strings.Join(slices.Compact(override), `", "`))
+	if slices.ContainsFunc(pins, func(pin badPin) bool { return pin.Refused }) {
+		return errors.New(text)
+	}
+	note(text)
+	return nil
 }
 
 // findConflicts tries the advised versions of all packages that cannot work, to find out which other pins must change with them.
@@ -51,7 +94,7 @@ func (r *resolver) findConflicts(ctx context.Context) error {
 	var stuck []*alternatives
 	var others []*distribution
 	for _, d := range r.sorted() {
-		if a := r.alternatives[d.pin()]; r.found[d.pin()] == nil && a.advised.version != "" {
+		if a := r.alternatives[d.pin()]; a != nil && a.advised.version != "" {
 			req.require(d.name, a.advised.specifier)
 			req.limits = append(req.limits, d.name+a.advised.specifier)
 			stuck = append(stuck, a)
@@ -64,10 +107,11 @@ func (r *resolver) findConflicts(ctx context.Context) error {
 		named := namedIn(unsatisfied(err))
 		hasChanged = false
 		for _, a := range stuck {
-			d := a.advised.old
+			changing := append([]*distribution{a.advised.old}, a.conflicts...)
 			for _, other := range others {
-				areNamed := slices.Contains(named, d.name) && slices.Contains(named, other.name)
-				areRelated := areNamed && (slices.Contains(other.needs(), d.name) || slices.Contains(d.needs(), other.name))
+				areRelated := slices.Contains(named, other.name) && slices.ContainsFunc(changing, func(d *distribution) bool {
+					return slices.Contains(named, d.name) && (slices.Contains(other.needs(), d.name) || slices.Contains(d.needs(), other.name))
+				})
 				if areRelated && !slices.Contains(a.conflicts, other) {
 					a.conflicts = append(a.conflicts, other)
 					req.require(other.name, "")

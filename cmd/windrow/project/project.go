@@ -27,8 +27,8 @@ const (
 // Options changes how Build works.
 type Options struct {
 	// Entry names the Python module with the tasks of a folder. With a colon and a variable, as
-	// in "proj.celery:app", that variable is a Celery application. By default, Build finds the
-	// module.
+	// in "proj.celery:app", that variable is a Celery application. If nothing follows the colon,
+	// Celery searches for the application, as for `celery -A`. By default, Build finds the module.
 	Entry string
 	// Upgrade installs the newest versions of dependencies, although the cache has others
 	// that fit.

@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/runtime/source"
-	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
 
 const (
@@ -69,8 +68,8 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	entry := o.Entry
 	if entry == "" {
 		entry, err = pythonEntry(packageName(dir, p, files), p.Tool.Windrow.Entry, files)
-	} else if module, _, _ := strings.Cut(entry, ":"); moduleFile(module, files)+moduleFile(module, c.files) == "" {
-		err = fmt.Errorf("there is no Python module %s in %s: run the command in the folder from which Python imports it", module, dir)
+	} else if hasModule(topPackage(entry), c.files) { // otherwise, it can be in a dependency
+		err = checkEntry(entry, dir, c.files)
 	}
 	if err != nil {
 		return nil, err
@@ -102,7 +101,13 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 	settings := settingsFolder(dir, top, req.dir, o.note)
 	chosen, _ := readPyproject(settings) // folderRequirements has read it
 	o.override = chosen.Tool.Windrow.Override
+	if isApplication(entry) {
+		noteEnvFile(dir, top, chosen.Tool.Windrow.Env, o.note)
+	}
 	found, err := pythonContents(ctx, entry, c.files, req, dir, o)
+	if err == nil && o.Entry != "" {
+		err = checkEntry(entry, dir, found.files)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -121,6 +126,18 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		found.generated[staticList] = []byte(strings.Join(static, "\n"))
 	}
 	return found, nil
+}
+
+// noteEnvFile names the variables that tasks lack of the nearest file .env, in dir or in a folder around it up to top.
+// Code can read them in too many ways for the upload to see.
+func noteEnvFile(dir, top string, declared map[string]any, note func(string)) {
+	for dir != top && !exists(dir, ".env") {
+		dir = filepath.Dir(dir)
+	}
+	names := slices.Sorted(maps.Keys(readDotenv(filepath.Join(dir, ".env"))))
+	if names = slices.DeleteFunc(names, func(name string) bool { return declared[name] != nil }); len(names) > 0 {
+		note("tasks do not get these variables from .env: " + strings.Join(names, ", ") + ". Set those that they need in [tool.windrow.env]")
+	}
 }
 
 // staticList is the file of an archive with the names of the omitted static files.
@@ -154,9 +171,6 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	if err != nil {
 		return nil, err
 	}
-	if err := checkFrameworks(req); err != nil && isApplication(entry) {
-		return nil, err
-	}
 	site, err := install(ctx, req, dir, o)
 	if err != nil {
 		return nil, err
@@ -171,44 +185,12 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 	for _, line := range site.Notes {
 		o.note(line)
 	}
-	if !isApplication(entry) && entry != dagFolder { // many are only for its server, so the upload names those that tasks can reach
+	if !isApplication(entry) && entry != dagFolder { // many are only for its server, so the upload names those that it imports
 		for _, u := range site.Unavailable {
 			o.note(u.String())
 		}
 	}
-	if len(site.Impossible) > 0 {
-		o.note(overrideAdvice(site.Impossible))
-	}
-	return c, nil
-}
-
-// oldestFrameworks lists the first supported versions. The SDK checks them again, because a version can come from a dependency.
-var oldestFrameworks = map[string]string{"celery": "5.3", "django": "4.2"}
-
-// highestVersion matches the upper limit in a specifier.
-var highestVersion = regexp.MustCompile(`(==|<=|<|~=) *(\d+(?:\.\d+)*)(\.\*)?`)
-
-// checkFrameworks refuses requirements that allow only unsupported versions, so that the user need not wait for their installation.
-func checkFrameworks(req requirements) error {
-	for _, line := range slices.Concat(req.lines, req.limits) {
-		m, oldest := versionedLine.FindStringSubmatch(line), oldestFrameworks[nameOf(line)]
-		if m == nil || oldest == "" || m[3] != "" { // with a marker, the line can be for another Python
-			continue
-		}
-		for _, limit := range highestVersion.FindAllStringSubmatch(m[2], -1) {
-			highest := limit[2]
-			if limit[1] == "~=" {
-				highest = strings.TrimSuffix(highest, path.Ext(highest))
-			}
-			if limit[1] == "~=" || limit[3] != "" {
-				highest += ".9999"
-			}
-			if order := wheel.CompareVersions(highest, oldest); order < 0 || order == 0 && limit[1] == "<" {
-				return fmt.Errorf(`%s: Windrow does not work with %s: require "%s>=%s"`, req.from, m[1]+m[2], nameOf(line), oldest)
-			}
-		}
-	}
-	return nil
+	return c, reportBadPins(site.BadPins, o.override, o.note)
 }
 
 // usesSDK matches an import of the SDK.

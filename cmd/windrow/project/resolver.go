@@ -28,7 +28,7 @@ type resolver struct {
 	wanted       map[string]*distribution // the versions that the user would get on Linux, by name
 	chosen       map[string]*distribution // by name
 	found        map[string]*distribution // files for the sandbox by pin, or nil if there are none
-	alternatives map[string]*alternatives // by the pin of a version without a wheel
+	alternatives map[string]*alternatives // by the pin of a version that has no wheel, or is outdated
 }
 
 func newResolver(s *supply, req requirements, o Options) (*resolver, error) {
@@ -69,6 +69,9 @@ func (r *resolver) run(ctx context.Context) (err error) {
 	if err := r.buildSources(ctx); err != nil {
 		return err
 	}
+	if err := r.takeNamedWheels(ctx); err != nil {
+		return err
+	}
 	if err := r.reserveMembers(); err != nil {
 		return err
 	}
@@ -98,6 +101,7 @@ func (r *resolver) run(ctx context.Context) (err error) {
 			return err
 		}
 		if len(changes) == 0 {
+			r.adviseOutdated()
 			return r.findConflicts(ctx)
 		}
 		if err := r.apply(ctx, changes); err != nil {
@@ -168,6 +172,31 @@ func (r *resolver) buildSources(ctx context.Context) error {
 			return err
 		}
 		r.found[d.pin()] = d // an index can have other code with this name
+	}
+	return nil
+}
+
+// takeNamedWheels installs the wheels for the sandbox that the requirements name by a URL or a path. The user has
+// chosen them, so they also replace our corrected ones.
+func (r *resolver) takeNamedWheels(ctx context.Context) error {
+	for i, line := range r.req.lines {
+		s, _ := parseSource(line)
+		if !strings.Contains(s.place, wheel.Platform+".whl") || s.marker != "" { // markers are evaluated for Linux
+			continue
+		}
+		d, err := r.supply.tool.fetch(ctx, job{lines: []string{line}, target: forSandbox})
+		if d == nil {
+			return cmp.Or(err, fmt.Errorf("%s: cannot install %s", r.req.from, s.place))
+		}
+		digest, err := writePlaceholder(r.placeholders, d)
+		if err != nil {
+			return err
+		}
+		r.represented[d.pin()], r.found[d.pin()] = d, d
+		r.req.lines[i] = d.name + s.extras + " @ " + fileURL(placeholderFile(r.placeholders, d))
+		if strings.Contains(line, "--hash") {
+			r.req.lines[i] += " --hash=sha256:" + digest
+		}
 	}
 	return nil
 }

@@ -61,14 +61,17 @@ func (s *supply) find(ctx context.Context, d *distribution, requirement string) 
 	return nil, nil
 }
 
-// corrected lists the packages whose own wheels for the sandbox compute with 32-bit integers, and overflow without
-// an error. Our builds use 64 bits, as on Linux, so no release of these packages may replace them.
-var corrected = []string{"numpy", "pandas"}
+// corrected lists the packages whose recipes change how they behave, so that no published wheel may replace ours.
+var corrected = []string{
+	"numpy", "pandas", // other builds have 32-bit integers, which overflow without an error
+	"psycopg2", "psycopg-c", // our libpq leaves TLS to the host
+	"pynacl", // our libsodium takes its random numbers from the host
+}
 
 // published installs a package's wheel for the sandbox from the index of the requirements. It returns nil if there
 // is none that we can use.
 func (s *supply) published(ctx context.Context, name, requirement string) (*distribution, error) {
-	if slices.Contains(corrected, name) {
+	if slices.Contains(corrected, sourceName(name)) {
 		return nil, nil
 	}
 	return s.tool.fetch(ctx, job{lines: append(slices.Clip(s.options), requirement), target: forSandbox})

@@ -88,6 +88,7 @@ func TestPython(t *testing.T) {
 	for name, check := range map[string]func(*testing.T){               // order: they run in parallel
 		"bookshop": func(t *testing.T) { checkBookshop(t, n) },
 		"Celery":   func(t *testing.T) { checkCelery(t, n) },
+		"existing": func(t *testing.T) { checkExistingCode(t, c) },
 		"Django":   func(t *testing.T) { checkDjango(t, c) },
 		"accounts": func(t *testing.T) { checkAsyncSessions(t, c) },
 		"preload":  func(t *testing.T) { checkPreloading(t, n) },

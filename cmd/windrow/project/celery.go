@@ -1,0 +1,81 @@
+package project
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	// celeryName matches what `celery -A` accepts: a module, and optionally its variable after a dot or a colon.
+	celeryName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_-]*(\.[\pL\pN_-]+)*(:[\pL\pN_]*)?$`)
+	// hasCeleryApp matches code that can create or import an application.
+	hasCeleryApp = regexp.MustCompile(`(?im)^[^#\n]*(?:celery.*\bimport\b|\bimport\b.*(?:celery|app\b))`)
+)
+
+// fileExtensions lists the endings with which a name is that of a file, even if the file is missing.
+var fileExtensions = []string{".py", ".js", ".mjs", ".ts", ".go", ".wasm", ".gz", ".zst", ".tar"}
+
+// CeleryApp splits a path such as shop/proj.celery into a folder, and the Options.Entry of a Celery application in it.
+// The path ends with any name that `celery -A` accepts. For all other paths, the entry is empty.
+func CeleryApp(path string) (dir, entry string) {
+	dir, name := filepath.Dir(filepath.Clean(path)), filepath.Base(path)
+	_, err := os.Stat(path)
+	isMissing := err != nil
+	switch {
+	case !celeryName.MatchString(name):
+	case isMissing && strings.Contains(name, ":"):
+		return dir, name
+	case isMissing && mayImport(dir, name), isCeleryPackage(path):
+		return dir, name + ":"
+	}
+	return path, ""
+}
+
+// mayImport reports whether a name can be an application of the project in a folder, or of its dependencies.
+func mayImport(dir, name string) bool {
+	file := filepath.Join(dir, name+".py")
+	if slices.Contains(fileExtensions, filepath.Ext(name)) || matches(file, usesSDK) && !matches(file, hasCeleryApp) {
+		return false
+	}
+	top := topPackage(name)
+	signs := []string{top, top + ".py", srcFolder + top, srcFolder + top + ".py", "requirements.txt", pyprojectFile}
+	return slices.ContainsFunc(signs, func(sign string) bool { return exists(dir, sign) })
+}
+
+// isCeleryPackage reports whether a folder is a package in which Celery would find an application, and not a whole project.
+func isCeleryPackage(dir string) bool {
+	if exists(dir, pyprojectFile) || exists(dir, "manage.py") {
+		return false
+	}
+	return exists(dir, "celery.py") || exists(dir, "celery/__init__.py") || matches(filepath.Join(dir, "__init__.py"), hasCeleryApp)
+}
+
+// topPackage returns the first part of an entry.
+func topPackage(entry string) string {
+	top, _, _ := strings.Cut(strings.ReplaceAll(entry, ":", "."), ".")
+	return top
+}
+
+// hasModule reports whether Python can import a module from the files of an archive.
+func hasModule(module string, files map[string]string) bool {
+	return slices.ContainsFunc([]string{"", srcFolder, sitePackages}, func(folder string) bool {
+		name := folder + strings.ReplaceAll(module, ".", "/")
+		return files[name+".py"] != "" || hasFolder(files, name)
+	})
+}
+
+// checkEntry refuses an entry whose module is not among the files of the project in dir.
+func checkEntry(entry, dir string, files map[string]string) error {
+	module, _, _ := strings.Cut(entry, ":")
+	if strings.HasSuffix(entry, ":") { // its last part can be a variable
+		module = strings.TrimSuffix(module, filepath.Ext(module))
+	}
+	if !hasModule(module, files) {
+		return fmt.Errorf("there is no Python module %s in %s: run the command in the folder from which Python imports it", module, dir)
+	}
+	return nil
+}
