@@ -139,6 +139,10 @@ wasi-tests: ## compare system calls and published WASI programs with wasmtime (n
 python-packages: embedded ## install common Python packages with compiled code, and use each in a task (needs pip)
 	@$(LONG) -run TestPackages ./test/e2e/python
 
+.PHONY: python-unpinned
+python-unpinned: embedded ## push the newest versions of common packages, and compare their values with native Python (needs Python 3.14)
+	@$(LONG) -run TestUnpinned ./test/e2e/python
+
 .PHONY: python-versions
 python-versions: embedded ## load a project with each supported version of Celery and Django, and run its tasks (needs pip)
 	@$(LONG) -run TestVersions ./test/e2e/python
