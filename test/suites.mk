@@ -196,7 +196,7 @@ airflow-record: ## record these answers again, with Airflow 2.11 and 3.3 (needs 
 	for version in 2.11 3.3; do \
 		python3 -m venv "$$tmp/$$version"; \
 		of_image=; [ $$version != 2.11 ] || of_image='pandas==2.1.4 numpy<2'; \
-		"$$tmp/$$version/bin/pip" install --quiet "apache-airflow==$$version.*" $$of_image pyarrow -r $$data/dags/requirements.txt -c cmd/windrow/project/providers.txt; \
+		"$$tmp/$$version/bin/pip" install --quiet "apache-airflow==$$version.*" $$of_image pyarrow -r $$data/dags/requirements.txt -c cmd/windrow/project/airflow/providers.txt; \
 		AIRFLOW_HOME="$$tmp/$$version" "$$tmp/$$version/bin/python" $$data/signatures.py $$data/signatures-$$version.json; \
 	done; \
 	"$$tmp/3.3/bin/python" $$data/names.py "$$tmp/2.11" "$$tmp/3.3" >sdk/python/windrow/airflow/_generated.py; \

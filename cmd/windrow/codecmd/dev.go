@@ -26,6 +26,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/loader"
 	"github.com/windrow-dev/windrow/cmd/windrow/project"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
 	"github.com/windrow-dev/windrow/cmd/windrow/taskcmd"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	windrow "github.com/windrow-dev/windrow/sdk"
@@ -414,7 +415,7 @@ func (g *Group) startNode(ctx context.Context, address netip.AddrPort) (stop fun
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	raft := cmp.Or(os.Getenv("WINDROW_RAFT_ADDR"), netip.AddrPortFrom(address.Addr(), address.Port()+raftPortOffset).String())
 	//nolint:gosec // the user's own environment gives one argument, and no shell reads it
-	node := exec.CommandContext(running, program, "--data-dir", project.NodeData, "--log-level", "warn", "--drain-timeout", "1s",
+	node := exec.CommandContext(running, program, "--data-dir", fileset.NodeData, "--log-level", "warn", "--drain-timeout", "1s",
 		"--http-addr", address.String(), "--raft-addr", raft)
 	node.Stderr, node.WaitDelay = g.app.Err, nodeStopTime
 	node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
@@ -442,8 +443,8 @@ func (g *Group) startNode(ctx context.Context, address netip.AddrPort) (stop fun
 			return nil, ctx.Err()
 		}
 	}
-	_ = os.WriteFile(filepath.Join(project.NodeData, ".gitignore"), []byte("*\n"), 0o600) // the node works without it
-	g.app.Note("started a node with its data in ./" + project.NodeData + ". It stops with this command")
+	_ = os.WriteFile(filepath.Join(fileset.NodeData, ".gitignore"), []byte("*\n"), 0o600) // the node works without it
+	g.app.Note("started a node with its data in ./" + fileset.NodeData + ". It stops with this command")
 	g.app.Note("the node also listens on " + raft + ". If you need that port, set WINDROW_RAFT_ADDR to another address")
 	return stop, nil
 }
@@ -473,7 +474,7 @@ func snapshot(dir string) map[string]stamp {
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		name := filepath.Base(path)
 		isDotFile := strings.HasPrefix(name, ".") && name != ".airflowignore"
-		isGenerated := name == "node_modules" || name == "__pycache__" || name == project.NodeData
+		isGenerated := name == "node_modules" || name == "__pycache__" || name == fileset.NodeData
 		hidden := path != dir && (isDotFile || isGenerated)
 		switch {
 		case err != nil:

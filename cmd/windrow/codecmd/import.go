@@ -123,7 +123,7 @@ func (g *Group) importKind(kind, argument, short, example, long string) *cobra.C
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, entry := project.CeleryApp(args[0])
 			if kind == "celery" && entry == "" {
-				return cli.Usagef("%q does not name a Celery application: in the folder where you start your workers, write its module and variable, as in proj.celery:app", args[0])
+				return cli.Usagef("%q does not name a Celery application: write its module and variable, as in proj.celery:app", args[0])
 			}
 			if compare {
 				program = cmp.Or(program, workerPython(dir))

@@ -7,6 +7,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 )
 
 var (
@@ -38,20 +41,20 @@ func CeleryApp(path string) (dir, entry string) {
 // mayImport reports whether a name can be an application of the project in a folder, or of its dependencies.
 func mayImport(dir, name string) bool {
 	file := filepath.Join(dir, name+".py")
-	if slices.Contains(fileExtensions, filepath.Ext(name)) || matches(file, usesSDK) && !matches(file, hasCeleryApp) {
+	if slices.Contains(fileExtensions, filepath.Ext(name)) || fileset.PythonMatches(file, usesSDK) && !fileset.PythonMatches(file, hasCeleryApp) {
 		return false
 	}
 	top := topPackage(name)
-	signs := []string{top, top + ".py", srcFolder + top, srcFolder + top + ".py", "requirements.txt", pyprojectFile}
-	return slices.ContainsFunc(signs, func(sign string) bool { return exists(dir, sign) })
+	signs := []string{top, top + ".py", srcFolder + top, srcFolder + top + ".py", "requirements.txt", pydeps.PyprojectFile}
+	return slices.ContainsFunc(signs, func(sign string) bool { return fileset.Exists(dir, sign) })
 }
 
 // isCeleryPackage reports whether a folder is a package in which Celery would find an application, and not a whole project.
 func isCeleryPackage(dir string) bool {
-	if exists(dir, pyprojectFile) || exists(dir, "manage.py") {
+	if fileset.Exists(dir, pydeps.PyprojectFile) || fileset.Exists(dir, "manage.py") {
 		return false
 	}
-	return exists(dir, "celery.py") || exists(dir, "celery/__init__.py") || matches(filepath.Join(dir, "__init__.py"), hasCeleryApp)
+	return fileset.Exists(dir, "celery.py") || fileset.Exists(dir, "celery/__init__.py") || fileset.PythonMatches(filepath.Join(dir, "__init__.py"), hasCeleryApp)
 }
 
 // topPackage returns the first part of an entry.
@@ -62,9 +65,9 @@ func topPackage(entry string) string {
 
 // hasModule reports whether Python can import a module from the files of an archive.
 func hasModule(module string, files map[string]string) bool {
-	return slices.ContainsFunc([]string{"", srcFolder, sitePackages}, func(folder string) bool {
+	return slices.ContainsFunc([]string{"", srcFolder, fileset.SitePackages}, func(folder string) bool {
 		name := folder + strings.ReplaceAll(module, ".", "/")
-		return files[name+".py"] != "" || hasFolder(files, name)
+		return files[name+".py"] != "" || fileset.HasFolder(files, name)
 	})
 }
 

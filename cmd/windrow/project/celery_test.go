@@ -4,11 +4,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 )
 
 func TestCeleryApp_acceptsTheNamesOfCelery(t *testing.T) {
 	const app = "from celery import Celery\napp = Celery()"
-	dir := write(t, map[string]string{"jobs.py": app, "my-jobs.py": app, "proj/celery.py": app, "src/inner/celery.py": app,
+	dir := projecttest.Write(t, map[string]string{"jobs.py": app, "my-jobs.py": app, "proj/celery.py": app, "src/inner/celery.py": app,
 		"config/__init__.py": "from .celery_app import app as celery_app", "config/celery_app.py": app,
 		"native.py": task, "plain/__init__.py": "# no import of celery", "plain/tasks.py": task})
 	for name, want := range map[string]string{
@@ -31,7 +34,7 @@ func TestCeleryApp_acceptsTheNamesOfCelery(t *testing.T) {
 }
 
 func TestBuild_namesTheVariablesThatAnApplicationLoses(t *testing.T) {
-	dir := write(t, map[string]string{"jobs.py": "", ".env": "HOOK=hunter2\nexport STAGE=live", pyprojectFile: "[tool.windrow.env]\nSTAGE = 'live'"})
+	dir := projecttest.Write(t, map[string]string{"jobs.py": "", ".env": "HOOK=hunter2\nexport STAGE=live", pydeps.PyprojectFile: "[tool.windrow.env]\nSTAGE = 'live'"})
 	var notes string
 	_, err := Build(t.Context(), dir, Options{Entry: "jobs:", Progress: func(line string) { notes += line }})
 	if err != nil || !strings.Contains(notes, "from .env: HOOK. ") || strings.Contains(notes, "hunter2") {

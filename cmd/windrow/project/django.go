@@ -1,6 +1,10 @@
 package project
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+)
 
 const (
 	// djangoEntry is the module of the SDK that loads a Django project.
@@ -16,6 +20,6 @@ func isDjango(files map[string]string) bool {
 	if file == "" {
 		return false
 	}
-	text, err := readSmall(file)
+	text, err := fileset.ReadSmall(file)
 	return err == nil && bytes.Contains(text, []byte("django"))
 }

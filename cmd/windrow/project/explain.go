@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/airflow"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
@@ -17,12 +20,6 @@ var (
 	missingFile   = regexp.MustCompile(`No such file or directory: '(?:/` + source.Root + `)?([^/'][^']*)'`)
 	sourceFile    = regexp.MustCompile(`[\w./@-]+\.(?:py|js|mjs|cjs)\b`)
 )
-
-// packageNames maps import names to packages with another name.
-var packageNames = map[string]string{"yaml": "pyyaml", "bs4": "beautifulsoup4", "dateutil": "python-dateutil", "dotenv": "python-dotenv",
-	"PIL": "pillow", "cv2": "opencv-python", "sklearn": "scikit-learn", "jwt": "pyjwt", "MySQLdb": "mysqlclient", "environ": "django-environ",
-	"rest_framework": "djangorestframework", "decouple": "python-decouple", "attr": "attrs", "slugify": "python-slugify",
-	"google.auth": "google-auth", "google.oauth2": "google-auth", "googleapiclient": "google-api-python-client", "mysql.connector": "mysql-connector-python"}
 
 // removedModules maps modules that older installations of Python have to the packages that continue them.
 var removedModules = map[string]string{"cgi": "legacy-cgi", "imghdr": "standard-imghdr", "sndhdr": "standard-sndhdr", "pipes": "standard-pipes",
@@ -36,7 +33,7 @@ func (a *Archive) LocalPaths(text string) string {
 	return sourceFile.ReplaceAllStringFunc(text, func(path string) string {
 		name := strings.TrimPrefix(path, "/"+source.Root)
 		file := a.files[name]
-		if file == "" || strings.HasPrefix(name, sitePackages) {
+		if file == "" || strings.HasPrefix(name, fileset.SitePackages) {
 			return name
 		}
 		if rel, err := filepath.Rel(here, file); err == nil && !strings.HasPrefix(rel, "..") {
@@ -60,19 +57,20 @@ func (a *Archive) Explain(text string) string {
 		}
 		return strings.Join(advice, "\n")
 	}
-	if m := missingFile.FindStringSubmatch(text); m != nil && !a.single && exists(a.root, m[1]) && !a.has(m[1]) {
-		return fmt.Sprintf("%s exists, but was not uploaded: it is hidden, or Git ignores it. To upload such files, %s", filepath.Join(a.root, m[1]), includeAdvice)
+	if m := missingFile.FindStringSubmatch(text); m != nil && !a.single && fileset.Exists(a.root, m[1]) && !a.has(m[1]) {
+		return fmt.Sprintf("%s exists, but was not uploaded: it is hidden, or Git ignores it. To upload such files, %s",
+			filepath.Join(a.root, m[1]), fileset.IncludeAdvice)
 	}
 	module := ""
-	if last := strings.LastIndex(text, sitePackages); last >= 0 {
-		module, _, _ = strings.Cut(text[last+len(sitePackages):], "/")
+	if last := strings.LastIndex(text, fileset.SitePackages); last >= 0 {
+		module, _, _ = strings.Cut(text[last+len(fileset.SitePackages):], "/")
 	}
 	return cmp.Or(a.explainUnavailable(strings.TrimSuffix(module, ".py")), a.explainVersion(text))
 }
 
 // explainVersion names the version of Python if an exception has ended the import, and the project can be written for another one.
 func (a *Archive) explainVersion(text string) string {
-	file, _ := readSmall(filepath.Join(a.root, ".python-version")) // most projects have none
+	file, _ := fileset.ReadSmall(filepath.Join(a.root, ".python-version")) // most projects have none
 	own := strings.TrimSpace(string(file))
 	switch {
 	case strings.Contains(own, "3.14") || !strings.Contains(text, "Traceback"):
@@ -87,7 +85,7 @@ func (a *Archive) explainVersion(text string) string {
 
 // explainUnavailable says why the package that contains a module cannot work, or returns "".
 func (a *Archive) explainUnavailable(module string) string {
-	i := slices.IndexFunc(a.Unavailable, func(u Unavailable) bool { return slices.Contains(u.Modules, module) })
+	i := slices.IndexFunc(a.Unavailable, func(u pydeps.Unavailable) bool { return slices.Contains(u.Modules, module) })
 	if i < 0 {
 		return ""
 	}
@@ -105,9 +103,9 @@ func (a *Archive) explainMissing(fullName string) string {
 	}
 	for _, base := range []string{strings.ReplaceAll(fullName, ".", "/"), module} {
 		for _, name := range []string{base + ".py", base} {
-			if exists(a.root, name) && !a.has(name) {
+			if fileset.Exists(a.root, name) && !a.has(name) {
 				return fmt.Sprintf("%s exists, but was not uploaded: Git ignores it, or its name is that of a test. To upload such files, %s",
-					filepath.Join(a.root, name), includeAdvice)
+					filepath.Join(a.root, name), fileset.IncludeAdvice)
 			}
 		}
 	}
@@ -117,15 +115,15 @@ func (a *Archive) explainMissing(fullName string) string {
 	if name := removedModules[module]; name != "" {
 		return fmt.Sprintf("tasks run on Python 3.14, which has no %s: add %s to your dependencies", module, name)
 	}
-	name := cmp.Or(packageNames[module], module)
-	if p, err := readPyproject(a.root); err == nil && !a.single {
-		if advice := p.choiceWith(name); advice != "" {
+	name := pydeps.PackageOf(module)
+	if p, err := pydeps.ReadPyproject(a.root); err == nil && !a.single {
+		if advice := p.ChoiceWith(name); advice != "" {
 			return advice
 		}
 	}
-	file, hasProject := a.Entry+".py", exists(a.root, pyprojectFile) || exists(a.root, "requirements.txt")
+	file, hasProject := a.Entry+".py", fileset.Exists(a.root, pydeps.PyprojectFile) || fileset.Exists(a.root, "requirements.txt")
 	if a.Airflow != nil {
-		file = strings.TrimPrefix(a.Airflow.File, dagsName+"/")
+		file = strings.TrimPrefix(a.Airflow.File, airflow.DAGFolder+"/")
 	}
 	if a.single || !hasProject && a.files[file] != "" {
 		advice := fmt.Sprintf("if %s is a package, add these lines at the top of %s:\n# /// script\n# dependencies = [%q]\n# ///", name, file, name)
@@ -139,6 +137,6 @@ func (a *Archive) explainMissing(fullName string) string {
 
 // has reports whether the archive has a file or folder at its top, in src, or in its DAG folder.
 func (a *Archive) has(name string) bool {
-	places := []string{name, srcFolder + name, dagsName + "/" + name}
-	return slices.ContainsFunc(places, func(name string) bool { return a.files[name] != "" || hasFolder(a.files, name) })
+	places := []string{name, srcFolder + name, airflow.DAGFolder + "/" + name}
+	return slices.ContainsFunc(places, func(name string) bool { return a.files[name] != "" || fileset.HasFolder(a.files, name) })
 }

@@ -5,7 +5,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -22,6 +21,11 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/klauspost/compress/gzip"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 	"github.com/windrow-dev/windrow/test/testnode/checkout"
@@ -120,7 +124,7 @@ func withEachInstaller(t *testing.T, test func(t *testing.T, s *shop)) {
 			t.Setenv("PATH", bin)
 			t.Setenv("UV_CACHE_DIR", t.TempDir())
 			t.Setenv("PYTHONDONTWRITEBYTECODE", "")
-			s := &shop{t: t, dir: write(t, map[string]string{"tasks.py": task}), index: t.TempDir(), wheelhouse: t.TempDir()}
+			s := &shop{t: t, dir: projecttest.Write(t, map[string]string{"tasks.py": task}), index: t.TempDir(), wheelhouse: t.TempDir()}
 			s.o = Options{CacheDir: t.TempDir(), Wheels: wheel.Store{Wheelhouse: s.wheelhouse, Cache: t.TempDir()},
 				Progress: func(line string) { s.notes = append(s.notes, line) }}
 			test(t, s)
@@ -156,7 +160,7 @@ func (s *shop) expect(want string, requirements ...string) *Archive {
 	for _, name := range slices.Sorted(maps.Keys(a.files)) {
 		if folder, ok := strings.CutSuffix(name, "/__init__.py"); ok {
 			text, _ := os.ReadFile(a.files[name])
-			got = append(got, strings.TrimPrefix(folder, sitePackages)+" "+string(text)+map[bool]string{true: "*"}[a.files[folder+"/_c.so"] != ""])
+			got = append(got, strings.TrimPrefix(folder, fileset.SitePackages)+" "+string(text)+map[bool]string{true: "*"}[a.files[folder+"/_c.so"] != ""])
 		}
 	}
 	if strings.Join(got, ", ") != want {
@@ -178,7 +182,7 @@ func TestInstall_letsPluginsRequireTheProject(t *testing.T) {
 	withEachInstaller(t, func(t *testing.T, s *shop) {
 		s.publish("my_shop-9", pure)
 		s.publish("plugin-1", pure, "my-shop>=2")
-		save(t, s.dir, pyprojectFile, []byte("[build-system]\n[project]\nname = 'My.Shop'\nversion = '2.1'\nentry-points = {shop = {tea = 'tasks:tea'}}"))
+		save(t, s.dir, pydeps.PyprojectFile, []byte("[build-system]\n[project]\nname = 'My.Shop'\nversion = '2.1'\nentry-points = {shop = {tea = 'tasks:tea'}}"))
 		list, _ := source.Files(s.expect("plugin 1 pure", "plugin").Bytes)
 		if !slices.Contains(list, source.File{Name: "my_shop.dist-info/entry_points.txt", Size: int64(len("[shop]\ntea = tasks:tea\n"))}) {
 			t.Errorf("got %v", list)
@@ -207,6 +211,7 @@ func TestInstall_findsWheelsInOrder(t *testing.T) {
 		lines := []string{"app", "second", "third", "fourth", "pyyaml==5", "grpcio"}
 		a := s.expect(want, lines...)
 		s.expectNotes("grpcio 1 cannot work: it has no wheel for the sandbox: use the service's HTTP interface")
+		const unavailableFile = ".windrow/unavailable.json"
 		var listed []map[string]any
 		if text, err := os.ReadFile(a.files[unavailableFile]); err != nil || json.Unmarshal(text, &listed) != nil ||
 			!strings.HasPrefix(fmt.Sprint(listed), "[map[modules:[grpcio] package:grpcio reason:it has no") || listed[0]["version"] != "1" {
@@ -267,10 +272,10 @@ func TestInstall_overridesPinsOnRequest(t *testing.T) {
 		if !strings.Contains(s.notes[len(s.notes)-1], setting) {
 			t.Errorf("with a replaced dependency, got the notes %q", s.notes)
 		}
-		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\n"+setting))
+		save(t, s.dir, pydeps.PyprojectFile, []byte("[tool.windrow]\n"+setting))
 		s.expect("numpy 2.5 wheelhouse*, pandas 3.1 wheelhouse*", "pandas==1.3", "numpy<2")
 		s.expectNotes("using numpy==2.5 instead of numpy<2", "using pandas==3.1 instead of pandas==1.3")
-		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\noverride = ['pandas --no-binary pandas']"))
+		save(t, s.dir, pydeps.PyprojectFile, []byte("[tool.windrow]\noverride = ['pandas --no-binary pandas']"))
 		if _, err := s.push("pandas==1.3"); err == nil || !strings.Contains(err.Error(), "is not a package") {
 			t.Errorf("got %v", err)
 		}
@@ -282,7 +287,7 @@ func TestInstall_givesUpPackagesThatWouldBreakAllDAGs(t *testing.T) {
 		s.publish("six-1.11", pure)
 		s.publish("six-1.17", pure)
 		s.publish("old-1", pure, "six==1.11")
-		site, err := install(t.Context(), requirements{lines: []string{"--no-index", "--find-links " + s.index, "old"}, partial: true}, s.dir, s.o)
+		site, err := pydeps.Install(t.Context(), pydeps.Requirements{Lines: []string{"--no-index", "--find-links " + s.index, "old"}, Partial: true}, s.dir, s.o.forInstall())
 		if err != nil || len(site.Notes) != 1 || !strings.HasPrefix(site.Notes[0], "old cannot be installed") {
 			t.Errorf("got %q, %v", site.Notes, err)
 		}
@@ -318,7 +323,7 @@ func TestInstall_prefersCorrectedWheelsToPublishedOnes(t *testing.T) {
 
 		s.o.WheelIndex = s.index
 		s.expect("numpy 2.6 published*", "numpy==2.6")
-		s.expectNotes(integerNote)
+		s.expectNotes("the numpy from the source that you chose has 32-bit integers")
 	})
 }
 
@@ -332,7 +337,7 @@ func TestInstall_replacesCorrectedWheelsOnlyOnRequest(t *testing.T) {
 		}
 		chosen := "numpy @ file://" + filepath.Join(s.index, "numpy-2-"+wasm+".whl")
 		s.expect("numpy 2 published*", chosen)
-		s.expectNotes(integerNote)
+		s.expectNotes("the numpy from the source that you chose has 32-bit integers")
 
 		s.header = "# This file was autogenerated by uv\n"
 		s.expect("numpy 2 wheelhouse*, psycopg2 2 wheelhouse*, psycopg_c 3 wheelhouse*", locked...)
@@ -352,12 +357,12 @@ func TestInstall_reportsAllBadPinsAtOnce(t *testing.T) {
 		s.publish("numpy-1.2", linux)
 		s.ship("numpy-2.5")
 		lines := []string{"amqp==1", "celery==5.2", "httpcore==1.0.5", "kombu==1", "numpy==1.2", "sqlmodel==0.0.18"}
-		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\noverride = ['httpcore==1.0.9']"))
+		save(t, s.dir, pydeps.PyprojectFile, []byte("[tool.windrow]\noverride = ['httpcore==1.0.9']"))
 		const setting = `override = ["amqp>1", "celery~=5.3", "httpcore==1.0.9", "kombu>1", "numpy==2.5", "sqlmodel~=0.0.27"]`
 		if _, err := s.push(lines...); err == nil || !strings.Contains(err.Error(), setting) {
 			t.Errorf("got %v", err)
 		}
-		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\n"+setting))
+		save(t, s.dir, pydeps.PyprojectFile, []byte("[tool.windrow]\n"+setting))
 		s.expect("amqp 2 pure, celery 5.6 pure, httpcore 1.0.9 pure, kombu 2 pure, numpy 2.5 wheelhouse*, sqlmodel 0.0.27 pure", lines...)
 	})
 }
@@ -382,7 +387,7 @@ func TestInstall_readsPyodidesCatalog(t *testing.T) {
 			file, save(t, dir, file, wheelData(t, "catalog", "scipy-1.18", wasm)), save(t, dir, "blas.zip", zipped(t, map[string]string{"libopenblas.so": "\x00asm"}))))
 		s.publish("scipy-1.18", linux)
 		s.o.WheelIndex = server.URL + "/pyodide-lock.json"
-		if a := s.expect("scipy 1.18 catalog*", "scipy"); a.files[sitePackages+"libopenblas.libs/libopenblas.so"] == "" {
+		if a := s.expect("scipy 1.18 catalog*", "scipy"); a.files[fileset.SitePackages+"libopenblas.libs/libopenblas.so"] == "" {
 			t.Errorf("the archive has %s", names(a))
 		}
 		save(t, dir, file, wheelData(t, "changed", "scipy-1.18", wasm))
@@ -426,16 +431,6 @@ func TestInstall_copiesPureSourceArchives(t *testing.T) {
 	})
 }
 
-func TestWithoutWheel_prefersWhatOthersNeed(t *testing.T) {
-	err := &installFailed{output: "No solution found. Because tray>=0.6.0,<=0.8.1 has no usable wheels, we can conclude that tray<0.9.0 cannot be used. " +
-		"Because all versions of tea have no usable wheels and tray>=0.9.0 depends on tea, we can conclude that tray>=0.9.0 cannot be used."}
-	for tried, want := range map[string]string{"": "tea", "tea": "tray>=0.6.0,<=0.8.1"} {
-		if name, specifier := withoutWheel(err, map[string]bool{tried: true}); name+specifier != want {
-			t.Errorf("got %s%s, want %s", name, specifier, want)
-		}
-	}
-}
-
 func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {
 	withEachInstaller(t, func(t *testing.T, s *shop) {
 		traces := t.TempDir()
@@ -454,7 +449,7 @@ func TestInstall_runsForeignCodeOnlyOnRequest(t *testing.T) {
 		save(t, s.dir, "uv.toml", []byte("[pip]\nno-binary = ['tea']\npython = '.venv/bin/python'"))
 		save(t, s.dir, ".venv/pyvenv.cfg", nil)
 		save(t, s.dir, ".venv/bin/python", []byte("#!/bin/sh\n: >"+traces+"/venv"))
-		save(t, s.dir, "cup-1-"+pure+".whl", wheelData(t, "", "cup-1", pure, "tea @ "+fileURL(filepath.Join(s.dir, "lib"))))
+		save(t, s.dir, "cup-1-"+pure+".whl", wheelData(t, "", "cup-1", pure, "tea @ file://"+filepath.Join(s.dir, "lib")))
 		t.Chdir(s.dir)
 
 		s.expect("", "--no-binary tea", "tea==1")
@@ -481,7 +476,7 @@ func TestInstall_leavesTheFilesThatAnotherPushReads(t *testing.T) {
 		s.publish("tea-2", pure)
 		s.o.Upgrade = true
 		s.expect("tea 2 pure", "tea")
-		if text, err := os.ReadFile(first.files[sitePackages+"tea/__init__.py"]); string(text) != "1 pure" {
+		if text, err := os.ReadFile(first.files[fileset.SitePackages+"tea/__init__.py"]); string(text) != "1 pure" {
 			t.Errorf("the first push now reads %q, %v", text, err)
 		}
 		s.o.Upgrade = false
@@ -518,8 +513,8 @@ func TestInstall_neverRequestsAMember(t *testing.T) {
 		}))
 		defer index.Close()
 		const built = "core-1-" + pure + ".whl"
-		top := write(t, map[string]string{
-			".git/HEAD": "", "api/jobs.py": "", pyprojectFile: "[tool.uv.workspace]\nmembers = ['core']",
+		top := projecttest.Write(t, map[string]string{
+			".git/HEAD": "", "api/jobs.py": "", pydeps.PyprojectFile: "[tool.uv.workspace]\nmembers = ['core']",
 			"core/pyproject.toml": "project = {name = 'core', version = '1'}\nbuild-system = {requires = [], build-backend = 'backend', backend-path = ['.']}",
 			"core/backend.py":     fmt.Sprintf("import shutil\ndef build_wheel(out, *more, **named):\n    shutil.copy(%q, out)\n    return %[1]q\n", built),
 			"core/" + built:       string(wheelData(t, "built", "core-1", pure)),
@@ -533,7 +528,7 @@ func TestInstall_neverRequestsAMember(t *testing.T) {
 		if _, err := push("plugin"); err == nil || !strings.Contains(err.Error(), "needs your own package core") {
 			t.Errorf("got %v", err)
 		}
-		if a, err := push("plugin\n./core"); err != nil || !a.has(sitePackages+"core") {
+		if a, err := push("plugin\n./core"); err != nil || !a.has(fileset.SitePackages+"core") {
 			t.Errorf("the member is missing: %v", err)
 		}
 	})
@@ -610,7 +605,7 @@ func TestInstall_advisesAnOverrideThatWorks(t *testing.T) {
 				}
 			}
 		}
-		save(t, s.dir, pyprojectFile, []byte("[tool.windrow]\n"+setting))
+		save(t, s.dir, pydeps.PyprojectFile, []byte("[tool.windrow]\n"+setting))
 		s.expect("cryptography 46 wheelhouse*, jose 26 pure, pyopenssl 26 pure, ssh 1 pure", lines...)
 	})
 }
@@ -621,5 +616,20 @@ func TestInstall_readsTheModulesOfASourceArchive(t *testing.T) {
 		if a := s.expect("", "directory==1"); len(a.Unavailable) != 1 || !slices.Equal(a.Unavailable[0].Modules, []string{"_ldap", "ldap"}) {
 			t.Errorf("got %#v", a.Unavailable)
 		}
+	})
+}
+
+func TestInstall_partialGivesUpWhatPreventsASolution(t *testing.T) {
+	withEachInstaller(t, func(t *testing.T, s *shop) {
+		s.publish("app-1", pure, "lib>=2")
+		s.publish("lib-1", pure)
+		s.publish("lib-2", pure)
+		lines := []string{"--no-index", "--find-links " + s.index, "app", "lib==1", "private", "./own"}
+		site, err := pydeps.Install(t.Context(), pydeps.Requirements{From: "requirements.txt", Lines: lines, Partial: true}, s.dir, s.o.forInstall())
+		if err != nil || site.Files[fileset.SitePackages+"lib-2.dist-info/METADATA"] == "" {
+			t.Fatalf("got %v, %v", site.Files, err)
+		}
+		s.notes = site.Notes
+		s.expectNotes("./own is not installed", "private cannot be installed", "using other versions instead of these")
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
@@ -26,7 +27,7 @@ func javascriptFile(file string) (*contents, error) {
 	if err := addImports(files, dir, name); err != nil {
 		return nil, err
 	}
-	if exists(dir, packageFile) { // it says whether .js files are ES modules
+	if fileset.Exists(dir, packageFile) { // it says whether .js files are ES modules
 		files[packageFile] = filepath.Join(dir, packageFile)
 	}
 	return javascriptContents(name, dir, files)
@@ -35,7 +36,7 @@ func javascriptFile(file string) (*contents, error) {
 // javascriptFolder returns a JavaScript project with the packages that its files import.
 func javascriptFolder(dir string, files map[string]string) (*contents, error) {
 	maps.DeleteFunc(files, func(name, _ string) bool { // a copy of the SDK, for editors and tests
-		return strings.HasPrefix(name, sdkPackage+"/") && exists(dir, sdkPackage+"/"+packageFile)
+		return strings.HasPrefix(name, sdkPackage+"/") && fileset.Exists(dir, sdkPackage+"/"+packageFile)
 	})
 	entry, err := javascriptEntry(dir, files)
 	if err != nil {
@@ -71,7 +72,7 @@ func importsOf(file string) ([]string, error) {
 	if !isJavaScript(file) {
 		return nil, nil
 	}
-	text, err := readSmall(file)
+	text, err := fileset.ReadSmall(file)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +133,7 @@ func javascriptEntry(dir string, files map[string]string) (string, error) {
 		Main    string
 		Windrow struct{ Entry string }
 	}
-	if text, err := readSmall(filepath.Join(dir, packageFile)); err == nil {
+	if text, err := fileset.ReadSmall(filepath.Join(dir, packageFile)); err == nil {
 		if err := json.Unmarshal(text, &p); err != nil {
 			return "", fmt.Errorf("%s: %w", packageFile, err)
 		}
@@ -148,7 +149,7 @@ func javascriptEntry(dir string, files map[string]string) (string, error) {
 		if !isJavaScript(name) {
 			continue
 		}
-		text, err := readSmall(files[name])
+		text, err := fileset.ReadSmall(files[name])
 		if err != nil {
 			return "", err
 		}

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
 )
 
 const jsTask = `import { task } from "windrow"` + "\n"
@@ -44,7 +46,7 @@ func TestBuild_findsJavaScriptCodeAndPackages(t *testing.T) {
 		"a broken package.json":  {files: map[string]string{"a.js": jsTask, "package.json": "{"}, fail: "package.json: unexpected end"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, err := Build(t.Context(), filepath.Join(write(t, x.files), filepath.FromSlash(x.path)), Options{})
+			a, err := Build(t.Context(), filepath.Join(projecttest.Write(t, x.files), filepath.FromSlash(x.path)), Options{})
 			if x.fail != "" {
 				if err == nil || !strings.Contains(err.Error(), x.fail) {
 					t.Errorf("got %v, want %q", err, x.fail)
@@ -63,7 +65,7 @@ func TestBuild_findsJavaScriptCodeAndPackages(t *testing.T) {
 
 // TestBuild_followsLinksOfPackages arranges packages as pnpm does.
 func TestBuild_followsLinksOfPackages(t *testing.T) {
-	dir := write(t, map[string]string{
+	dir := projecttest.Write(t, map[string]string{
 		"job.js": jsTask + `import "a"`,
 		"node_modules/.pnpm/a@1/node_modules/a/package.json": `{"dependencies": {"b": "1"}}`,
 		"node_modules/.pnpm/b@1/node_modules/b/package.json": `{"dependencies": {"a": "1"}}`,

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
 )
 
 func TestBuild_refusesLinksThatLeaveTheProject(t *testing.T) {
@@ -21,7 +23,7 @@ func TestBuild_refusesLinksThatLeaveTheProject(t *testing.T) {
 		{"", "shared", "../shared", false},
 		{"chosen.py", "chosen.py", "../../home/notes.txt", false},
 	} {
-		dir := filepath.Join(write(t, map[string]string{"repo/app/tasks.py": "import helper\n", "repo/app/.env": "", "repo/shared/a.py": "",
+		dir := filepath.Join(projecttest.Write(t, map[string]string{"repo/app/tasks.py": "import helper\n", "repo/app/.env": "", "repo/shared/a.py": "",
 			"repo/.git/HEAD": "", "home/.aws/credentials": "", "home/notes.txt": ""}), "repo", "app")
 		if err := os.Symlink(x.target, filepath.Join(dir, x.link)); err != nil {
 			t.Fatal(err)
@@ -37,7 +39,7 @@ func TestBuild_runsNoProgramThatARepositoryNames(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git")
 	}
-	dir, mark := write(t, map[string]string{"tasks.py": "", "left.py": "", ".gitignore": "left.py"}), filepath.Join(t.TempDir(), "ran")
+	dir, mark := projecttest.Write(t, map[string]string{"tasks.py": "", "left.py": "", ".gitignore": "left.py"}), filepath.Join(t.TempDir(), "ran")
 	for _, args := range [][]string{{"init", "-q"}, {"add", "."}, {"config", "core.fsmonitor", "touch " + mark + "; false"}} {
 		if out, err := exec.Command("git", append([]string{"-C", dir}, args...)...).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)

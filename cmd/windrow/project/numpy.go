@@ -8,11 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-)
 
-// integerNote warns of a numpy without our patch, because larger results are wrong without an error.
-const integerNote = "the numpy from the source that you chose has 32-bit integers, which overflow silently above 2,147,483,647: " +
-	"use dtype=np.int64, or remove that source to get the numpy that comes with Windrow"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+)
 
 // narrowCall matches calls whose results have 32 bits in our numpy and pandas, too, but 64 on Linux: positions, counts, and
 // the draws of the old random functions. A match in a comment, or of another function with such a name, only costs a line.
@@ -27,7 +25,7 @@ func narrowResultNote(files map[string]string) string {
 		if path.Ext(name) != ".py" {
 			continue
 		}
-		text, _ := readSmall(files[name]) // writing the archive reports errors
+		text, _ := fileset.ReadSmall(files[name]) // writing the archive reports errors
 		number := 0
 		for line := range bytes.Lines(text) {
 			number++

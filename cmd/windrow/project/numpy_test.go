@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
 )
 
 func TestNarrowResultNote_namesTheFirstCall(t *testing.T) {
@@ -12,7 +14,7 @@ func TestNarrowResultNote_namesTheFirstCall(t *testing.T) {
 		"np.where(a > f(b))[0]": "np.where", "np.random.poisson(9, 3)": "random.poisson",
 		"np.where(f(a), 1, 2)": "", "np.arange(9).sum()": "", "rng.poisson(9)": "", "draw_histogram(a)": "",
 	} {
-		dir := write(t, map[string]string{"job.py": "import numpy as np\n" + line + "\n"})
+		dir := projecttest.Write(t, map[string]string{"job.py": "import numpy as np\n" + line + "\n"})
 		got := narrowResultNote(map[string]string{"job.py": filepath.Join(dir, "job.py")})
 		if (got == "") != (want == "") || got != "" && !strings.HasPrefix(got, "job.py:2: numpy's positions and counts, as from "+want+",") {
 			t.Errorf("%s: got %q", line, got)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
@@ -80,7 +81,7 @@ func (p *packages) add(name, from, at string) error {
 func packageFolder(name, from string) string {
 	for dir := from; ; dir = filepath.Dir(dir) {
 		found := filepath.Join(dir, filepath.FromSlash(nodeModules+name))
-		if folder, err := filepath.EvalSymlinks(found); err == nil && exists(folder, packageFile) {
+		if folder, err := filepath.EvalSymlinks(found); err == nil && fileset.Exists(folder, packageFile) {
 			return folder
 		}
 		if dir == filepath.Dir(dir) {
@@ -91,7 +92,7 @@ func packageFolder(name, from string) string {
 
 // dependencies returns the names of the packages that a package needs or can use.
 func dependencies(dir string) ([]string, error) {
-	text, err := readSmall(filepath.Join(dir, packageFile))
+	text, err := fileset.ReadSmall(filepath.Join(dir, packageFile))
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +136,7 @@ func (p *packages) copy(dir, place string) error {
 		}
 		p.files[place+"/"+filepath.ToSlash(rel)] = file
 		if len(p.files) > source.MaxFiles {
-			return tooMany(p.files)
+			return fileset.TooMany(p.files)
 		}
 		return nil
 	})

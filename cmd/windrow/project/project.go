@@ -7,13 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/airflow"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
@@ -49,9 +51,9 @@ type Options struct {
 	override []string // from [tool.windrow]
 }
 
-// mayBuild reports whether the user has allowed to run the code of a package, which has this name or is at this place.
-func (o *Options) mayBuild(name string) bool {
-	return slices.ContainsFunc(o.Build, func(allowed string) bool { return wheel.NormalName(allowed) == wheel.NormalName(name) })
+// forInstall returns the options that concern Python's dependencies.
+func (o *Options) forInstall() pydeps.Options {
+	return pydeps.Options{Override: o.override, Upgrade: o.Upgrade, Note: o.note, CacheDir: o.CacheDir, Wheels: o.Wheels, WheelIndex: o.WheelIndex, Build: o.Build}
 }
 
 // note passes a line to Progress.
@@ -66,7 +68,7 @@ type Archive struct {
 	source.Manifest
 	Bytes []byte
 	// Unavailable lists the dependencies that cannot work.
-	Unavailable []Unavailable
+	Unavailable []pydeps.Unavailable
 
 	root   string            // folder of the user's files
 	single bool              // the user has chosen a file, not a folder
@@ -78,18 +80,18 @@ type contents struct {
 	manifest  source.Manifest
 	files     map[string]string // paths by name, also of the installed packages
 	generated map[string][]byte // by name
-	site      installed
+	site      pydeps.Installed
 	root      string // folder of the project, if it is not the user's choice
 	settings  string // folder with [tool.windrow], if it is not that of the project
 }
 
 // pack returns the archive. It packs the installed packages only once.
 func (c *contents) pack() ([]byte, error) {
-	if err := checkSize(c.files); err != nil {
+	if err := fileset.CheckSize(c.files); err != nil {
 		return nil, err
 	}
 	own := maps.Clone(c.files)
-	packed, err := c.site.pack(source.TakePackages(own, c.site.Packages), c.files)
+	packed, err := c.site.Pack(source.TakePackages(own, c.site.Packages), c.files)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +102,8 @@ func (c *contents) pack() ([]byte, error) {
 		return nil, err
 	}
 	if size := len(head) + len(packed.Bytes); size > source.MaxCompressed {
-		return nil, tooLarge(fmt.Sprintf("the compressed files have %d MiB, the limit is %d MiB", size>>20, source.MaxCompressed>>20), c.files, sizeOf)
+		problem := fmt.Sprintf("the compressed files have %d MiB, the limit is %d MiB", size>>20, source.MaxCompressed>>20)
+		return nil, fileset.TooLarge(problem, c.files, fileset.SizeOf)
 	}
 	if _, err := source.Check(head); err != nil {
 		return nil, err
@@ -150,7 +153,7 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 	if err := addSettings(&c.manifest, cmp.Or(c.settings, root)); err != nil {
 		return nil, err
 	}
-	if err := checkLinks(root, path, c.files); err != nil {
+	if err := fileset.CheckLinks(root, path, c.files); err != nil {
 		return nil, err
 	}
 	b, err := c.pack()
@@ -163,7 +166,7 @@ func Build(ctx context.Context, path string, o Options) (*Archive, error) {
 // FilesOf returns a source file and the local files that it imports.
 func FilesOf(ctx context.Context, file string) []string {
 	files := map[string]string{}
-	if text, err := readSmall(file); err == nil {
+	if text, err := fileset.ReadSmall(file); err == nil {
 		// After an error, a change of the files that were found can repair it.
 		switch languageOf(file) {
 		case Python:
@@ -189,46 +192,26 @@ func single(ctx context.Context, file string, o Options) (*contents, error) {
 }
 
 func folder(ctx context.Context, dir string, o Options) (*contents, error) {
-	p, err := readPyproject(dir)
+	p, err := pydeps.ReadPyproject(dir)
 	if err != nil {
 		return nil, err
 	}
-	c, err := collect(ctx, dir, selection{newPatterns(p.Tool.Windrow.Include), newPatterns(p.Tool.Windrow.Exclude)})
+	c, err := fileset.Collect(ctx, dir, p.Selection())
 	if err != nil {
 		return nil, err
 	}
 	python, javascript := false, false
-	for name := range c.files {
+	for name := range c.Files {
 		if !strings.Contains(name, "/") || strings.HasPrefix(name, srcFolder) {
 			python = python || languageOf(name) == Python
 			javascript = javascript || languageOf(name) == JavaScript
 		}
 	}
 	switch {
-	case o.Entry == "" && (exists(dir, "package.json") && !python || javascript && !python):
-		return javascriptFolder(dir, c.files)
-	case exists(dir, pyprojectFile), exists(dir, "requirements.txt"), python, o.Entry != "", firstAirflowFile(c.files) != "":
+	case o.Entry == "" && (fileset.Exists(dir, "package.json") && !python || javascript && !python):
+		return javascriptFolder(dir, c.Files)
+	case fileset.Exists(dir, pydeps.PyprojectFile), fileset.Exists(dir, "requirements.txt"), python, o.Entry != "", airflow.FirstImporter(c.Files) != "":
 		return pythonFolder(ctx, dir, c, p, o)
 	}
 	return nil, errors.New("there is no Python or JavaScript code in " + dir + ": choose a folder with .py or .js files")
-}
-
-func exists(dir, name string) bool {
-	_, err := os.Stat(filepath.Join(dir, name))
-	return err == nil
-}
-
-// readSmall reads a text file of a project, such as pyproject.toml.
-func readSmall(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	const maxBytes = 4 << 20
-	b, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
-	if err == nil && len(b) > maxBytes {
-		err = fmt.Errorf("%s is larger than %d MiB", path, maxBytes>>20)
-	}
-	return b, err
 }

@@ -10,24 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
-
-// write creates a folder with files.
-func write(t testing.TB, files map[string]string) string {
-	t.Helper()
-	dir := filepath.Join(t.TempDir(), "shop")
-	for name, text := range files {
-		path := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
-}
 
 // names returns the files of an archive in one line.
 func names(a *Archive) string { return strings.Join(slices.Sorted(maps.Keys(a.files)), " ") }
@@ -72,7 +57,7 @@ func TestBuild_findsCodeAndEntry(t *testing.T) {
 		"poetry":               {files: map[string]string{"a.py": task, "pyproject.toml": "[tool.poetry.dependencies]\npython='3'\nx='1'"}, fail: "poetry lock"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, err := Build(t.Context(), filepath.Join(write(t, x.files), x.path), Options{})
+			a, err := Build(t.Context(), filepath.Join(projecttest.Write(t, x.files), x.path), Options{})
 			if x.fail != "" {
 				if err == nil || !strings.Contains(err.Error(), x.fail) {
 					t.Errorf("got %v, want %q", err, x.fail)
@@ -93,7 +78,7 @@ func TestBuild_findsCodeAndEntry(t *testing.T) {
 }
 
 func TestBuild_followsGitAndLinks(t *testing.T) {
-	dir := write(t, map[string]string{"tasks.py": "", ".gitignore": "*.csv\nbig/\n", "a.csv": "", "big/b.py": "", "lib/c.py": ""})
+	dir := projecttest.Write(t, map[string]string{"tasks.py": "", ".gitignore": "*.csv\nbig/\n", "a.csv": "", "big/b.py": "", "lib/c.py": ""})
 	if out, err := exec.Command("git", "init", "-q", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -112,7 +97,7 @@ func TestBuild_followsGitAndLinks(t *testing.T) {
 }
 
 func TestBuild_limitsSize(t *testing.T) {
-	dir := write(t, map[string]string{"tasks.py": "", "data/huge.bin": "", "data/small.txt": ""})
+	dir := projecttest.Write(t, map[string]string{"tasks.py": "", "data/huge.bin": "", "data/small.txt": ""})
 	if err := os.Truncate(filepath.Join(dir, "data", "huge.bin"), source.MaxUnpacked+1<<20); err != nil {
 		t.Fatal(err)
 	}

@@ -13,12 +13,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/airflow"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
 const (
-	// sitePackages is the folder of dependencies in an archive.
-	sitePackages = "site-packages/"
 	// srcFolder is the folder of the packages in many Python projects. The SDK adds it to
 	// the import path.
 	srcFolder = "src/"
@@ -29,15 +30,15 @@ const (
 // pythonFile returns a Python file with the local modules that it imports, and the dependencies
 // in its inline metadata.
 func pythonFile(ctx context.Context, file string, o Options) (*contents, error) {
-	text, err := readSmall(file)
+	text, err := fileset.ReadSmall(file)
 	if err != nil {
 		return nil, err
 	}
-	req, err := scriptRequirements(filepath.Base(file), text)
+	req, err := pydeps.ScriptRequirements(filepath.Base(file), text)
 	if err != nil {
 		return nil, err
 	}
-	p, err := readPyproject(filepath.Dir(file))
+	p, err := pydeps.ReadPyproject(filepath.Dir(file))
 	if err != nil {
 		return nil, err
 	}
@@ -49,9 +50,13 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 	if err := addWarmUp(ctx, files, filepath.Dir(file)); err != nil {
 		return nil, err
 	}
-	if firstAirflowFile(files) != "" {
-		addNamedFiles(files, filepath.Dir(file), text)
-		return dagFileContents(ctx, filepath.Dir(file), filepath.Base(file), files, req, o)
+	if airflow.FirstImporter(files) != "" {
+		airflow.AddNamedFiles(files, filepath.Dir(file), text)
+		plan, err := airflow.PlanFile(ctx, filepath.Dir(file), filepath.Base(file), files, req, o.note)
+		if err != nil {
+			return nil, err
+		}
+		return dagContents(ctx, filepath.Dir(file), plan, o)
 	}
 	entry := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	return pythonContents(ctx, entry, files, req, filepath.Dir(file), o)
@@ -59,52 +64,60 @@ func pythonFile(ctx context.Context, file string, o Options) (*contents, error) 
 
 // pythonFolder returns a Python project with the dependencies of its requirements.txt or
 // pyproject.toml.
-func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o Options) (_ *contents, err error) {
-	maps.DeleteFunc(c.files, func(name, _ string) bool { // a copy of the SDK, for editors and tests
-		return strings.HasPrefix(name, sdkPackage+"/") && exists(dir, sdkPackage+"/_guest.py")
+func pythonFolder(ctx context.Context, dir string, c *fileset.Collector, p pydeps.Pyproject, o Options) (_ *contents, err error) {
+	maps.DeleteFunc(c.Files, func(name, _ string) bool { // a copy of the SDK, for editors and tests
+		return strings.HasPrefix(name, sdkPackage+"/") && fileset.Exists(dir, sdkPackage+"/_guest.py")
 	})
-	files := withoutSrcFolder(dir, c.files)
+	files := withoutSrcFolder(dir, c.Files)
 	o.override = p.Tool.Windrow.Override
 	entry := o.Entry
 	if entry == "" {
 		entry, err = pythonEntry(packageName(dir, p, files), p.Tool.Windrow.Entry, files)
-	} else if hasModule(topPackage(entry), c.files) { // otherwise, it can be in a dependency
-		err = checkEntry(entry, dir, c.files)
+	} else if hasModule(topPackage(entry), c.Files) { // otherwise, it can be in a dependency
+		err = checkEntry(entry, dir, c.Files)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if entry == dagFolder {
-		return dagFolderContents(ctx, dir, c, o)
+	if entry == airflow.Entry {
+		plan, err := airflow.PlanFolder(ctx, dir, c, o.note)
+		if err != nil {
+			return nil, err
+		}
+		return dagContents(ctx, dir, plan, o)
 	}
 	var static []string
 	top := dir
 	if isApplication(entry) {
-		static, top = c.trimApplication(o.note), repositoryOf(dir)
-		files = withoutSrcFolder(dir, c.files)
+		static, top = c.TrimApplication(o.note), fileset.RepositoryOf(dir)
+		files = withoutSrcFolder(dir, c.Files)
 	}
 	if isDjango(files) {
-		delete(c.files, djangoDatabase)
-		delete(c.files, srcFolder+djangoDatabase)
+		delete(c.Files, djangoDatabase)
+		delete(c.Files, srcFolder+djangoDatabase)
 	}
-	req, err := folderRequirements(ctx, dir, top, p)
+	req, err := pydeps.FolderRequirements(ctx, dir, top, p)
 	if err != nil {
 		return nil, err
 	}
-	if req.from == "" && isApplication(entry) {
+	if req.From == "" && isApplication(entry) {
 		o.note(`found no list of packages: name one in [tool.windrow] of pyproject.toml, such as requirements = "deploy/worker.txt" or groups = ["worker"]`)
 	}
-	if !isApplication(entry) && matches(files[moduleFile(entry, files)], usesAirflow) {
-		return dagFileContents(ctx, dir, moduleFile(entry, files), files, req, o)
+	if !isApplication(entry) && airflow.IsImportedBy(files[moduleFile(entry, files)]) {
+		plan, err := airflow.PlanFile(ctx, dir, moduleFile(entry, files), files, req, o.note)
+		if err != nil {
+			return nil, err
+		}
+		return dagContents(ctx, dir, plan, o)
 	}
-	req.own = p.distribution()
-	settings := settingsFolder(dir, top, req.dir, o.note)
-	chosen, _ := readPyproject(settings) // folderRequirements has read it
+	req.ProvideProject(&p)
+	settings := settingsFolder(dir, top, req.Dir, o.note)
+	chosen, _ := pydeps.ReadPyproject(settings) // FolderRequirements has read it
 	o.override = chosen.Tool.Windrow.Override
 	if isApplication(entry) {
 		noteEnvFile(dir, top, chosen.Tool.Windrow.Env, o.note)
 	}
-	found, err := pythonContents(ctx, entry, c.files, req, dir, o)
+	found, err := pythonContents(ctx, entry, c.Files, req, dir, o)
 	if err == nil && o.Entry != "" {
 		err = checkEntry(entry, dir, found.files)
 	}
@@ -112,13 +125,13 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 		return nil, err
 	}
 	maps.DeleteFunc(found.files, func(name, _ string) bool {
-		forServer := isApplication(entry) && (isStatic(name) || path.Ext(name) == ".po") && !c.include.match(name)
-		return strings.HasPrefix(name, sitePackages) && (forServer || c.excludes(name))
+		forServer := isApplication(entry) && (fileset.IsStatic(name) || path.Ext(name) == ".po") && !c.Include.Match(name)
+		return strings.HasPrefix(name, fileset.SitePackages) && (forServer || c.Excludes(name))
 	})
 	found.settings = settings
-	found.generated = p.metadataFiles()
-	for name := range c.emptyFolders() {
-		if !hasFolder(c.files, path.Dir(name)) {
+	found.generated = p.MetadataFiles()
+	for name := range c.EmptyFolders() {
+		if !fileset.HasFolder(c.Files, path.Dir(name)) {
 			found.generated[name] = nil
 		}
 	}
@@ -131,10 +144,10 @@ func pythonFolder(ctx context.Context, dir string, c *collector, p pyproject, o 
 // noteEnvFile names the variables that tasks lack of the nearest file .env, in dir or in a folder around it up to top.
 // Code can read them in too many ways for the upload to see.
 func noteEnvFile(dir, top string, declared map[string]any, note func(string)) {
-	for dir != top && !exists(dir, ".env") {
+	for dir != top && !fileset.Exists(dir, ".env") {
 		dir = filepath.Dir(dir)
 	}
-	names := slices.Sorted(maps.Keys(readDotenv(filepath.Join(dir, ".env"))))
+	names := slices.Sorted(maps.Keys(fileset.ReadDotenv(filepath.Join(dir, ".env"))))
 	if names = slices.DeleteFunc(names, func(name string) bool { return declared[name] != nil }); len(names) > 0 {
 		note("tasks do not get these variables from .env: " + strings.Join(names, ", ") + ". Set those that they need in [tool.windrow.env]")
 	}
@@ -149,7 +162,7 @@ func isApplication(entry string) bool { return entry == djangoEntry || strings.C
 // withoutSrcFolder returns the files as imports see them: those of srcFolder are at the top, unless it is a package.
 func withoutSrcFolder(dir string, files map[string]string) map[string]string {
 	moved := maps.Clone(files)
-	if exists(dir, srcFolder+"__init__.py") {
+	if fileset.Exists(dir, srcFolder+"__init__.py") {
 		return moved
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -161,17 +174,12 @@ func withoutSrcFolder(dir string, files map[string]string) map[string]string {
 	return moved
 }
 
-func pythonContents(ctx context.Context, entry string, files map[string]string, req requirements, dir string, o Options) (*contents, error) {
+func pythonContents(ctx context.Context, entry string, files map[string]string, req pydeps.Requirements, dir string, o Options) (*contents, error) {
 	c := &contents{manifest: source.Manifest{Language: Python, Entry: entry}, files: files}
-	if len(req.lines) == 0 {
+	if len(req.Lines) == 0 {
 		return c, nil
 	}
-	noteUnusedLocks(req, o.note)
-	req, err := req.overridden(o.override, o.note)
-	if err != nil {
-		return nil, err
-	}
-	site, err := install(ctx, req, dir, o)
+	site, err := pydeps.Install(ctx, req, dir, o.forInstall())
 	if err != nil {
 		return nil, err
 	}
@@ -180,26 +188,26 @@ func pythonContents(ctx context.Context, entry string, files map[string]string, 
 			o.note(line)
 		}
 	}
-	maps.Copy(files, site.files)
+	maps.Copy(files, site.Files)
 	c.site = site
 	for _, line := range site.Notes {
 		o.note(line)
 	}
-	if !isApplication(entry) && entry != dagFolder { // many are only for its server, so the upload names those that it imports
+	if !isApplication(entry) && entry != airflow.Entry { // many are only for its server, so the upload names those that it imports
 		for _, u := range site.Unavailable {
 			o.note(u.String())
 		}
 	}
-	return c, reportBadPins(site.BadPins, o.override, o.note)
+	return c, site.ReportBadPins(o.override, o.note)
 }
 
 // usesSDK matches an import of the SDK.
 var usesSDK = regexp.MustCompile(`(?m)^\s*(?:from|import)\s+` + sdkPackage + `\b`)
 
 // packageName returns the name of a project's main package. That of the folder differs between checkouts.
-func packageName(dir string, p pyproject, files map[string]string) string {
+func packageName(dir string, p pydeps.Pyproject, files map[string]string) string {
 	name := strings.ReplaceAll(strings.ToLower(cmp.Or(p.Project.Name, p.Tool.Poetry.Name)), "-", "_")
-	if name != "" && (hasFolder(files, name) || files[name+".py"] != "") {
+	if name != "" && (fileset.HasFolder(files, name) || files[name+".py"] != "") {
 		return name
 	}
 	return filepath.Base(dir)
@@ -208,13 +216,13 @@ func packageName(dir string, p pyproject, files map[string]string) string {
 // pythonEntry returns the module that the runtime imports to find the tasks of a folder.
 func pythonEntry(folder, configured string, files map[string]string) (string, error) {
 	if configured != "" {
-		if module, _, _ := strings.Cut(configured, ":"); module != dagFolder && module != djangoEntry && moduleFile(module, files) == "" {
+		if module, _, _ := strings.Cut(configured, ":"); module != airflow.Entry && module != djangoEntry && moduleFile(module, files) == "" {
 			return "", fmt.Errorf("pyproject.toml: tool.windrow.entry: there is no module %s in the folder", configured)
 		}
 		return configured, nil
 	}
-	if dagFile := firstAirflowFile(files); dagFile != "" {
-		return dagFolder, checkOnlyDAGs(folder, dagFile, files)
+	if dagFile := airflow.FirstImporter(files); dagFile != "" {
+		return airflow.Entry, checkOnlyDAGs(folder, dagFile, files)
 	}
 	if isDjango(files) {
 		return djangoEntry, nil
@@ -229,7 +237,7 @@ func pythonEntry(folder, configured string, files map[string]string) (string, er
 		if path.Ext(file) != ".py" {
 			continue
 		}
-		text, err := readSmall(files[file])
+		text, err := fileset.ReadSmall(files[file])
 		if err != nil {
 			return "", err
 		}
@@ -283,7 +291,7 @@ func addLocalModules(ctx context.Context, files map[string]string, dir string, t
 
 // addWarmUp adds the module with the warm-up function of the project in dir, which no file needs to import.
 func addWarmUp(ctx context.Context, files map[string]string, dir string) error {
-	p, err := readPyproject(dir)
+	p, err := pydeps.ReadPyproject(dir)
 	if err != nil || !functionPath.MatchString(p.Tool.Windrow.WarmUp) { // addSettings reports a wrong name
 		return err
 	}
@@ -307,18 +315,18 @@ func importedModules(text []byte) (names []string) {
 
 func addLocalModule(ctx context.Context, files map[string]string, dir, name string) error {
 	file := filepath.Join(dir, name+".py")
-	if text, err := readSmall(file); err == nil {
+	if text, err := fileset.ReadSmall(file); err == nil {
 		files[name+".py"] = file
 		return addLocalModules(ctx, files, dir, text)
 	}
-	if info, err := os.Stat(filepath.Join(dir, name)); err != nil || !info.IsDir() || hasFolder(files, name) {
+	if info, err := os.Stat(filepath.Join(dir, name)); err != nil || !info.IsDir() || fileset.HasFolder(files, name) {
 		return nil //nolint:nilerr // it is not a local module
 	}
-	c, err := collect(ctx, filepath.Join(dir, name), selection{})
+	c, err := fileset.Collect(ctx, filepath.Join(dir, name), fileset.Selection{})
 	if err != nil {
 		return err
 	}
-	found := c.files
+	found := c.Files
 	for inner, file := range found {
 		files[name+"/"+inner] = file
 	}
@@ -326,7 +334,7 @@ func addLocalModule(ctx context.Context, files map[string]string, dir, name stri
 		if path.Ext(inner) != ".py" {
 			continue
 		}
-		text, err := readSmall(found[inner])
+		text, err := fileset.ReadSmall(found[inner])
 		if err != nil {
 			return err
 		}
@@ -335,13 +343,4 @@ func addLocalModule(ctx context.Context, files map[string]string, dir, name stri
 		}
 	}
 	return nil
-}
-
-func hasFolder(files map[string]string, name string) bool {
-	for file := range files {
-		if strings.HasPrefix(file, name+"/") {
-			return true
-		}
-	}
-	return false
 }

@@ -6,20 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/projecttest"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
-
-func TestPatterns(t *testing.T) {
-	p := newPatterns([]string{"*.csv", "docs/", "/top.txt", "web/**/big?.bin", "./a+b/c"})
-	for name, want := range map[string]bool{
-		"a.csv": true, "x/y/a.csv": true, "a.csvx": false, "docs/a/b": true, "x/docs/a": true, "mydocs/a": false, "top.txt": true, "x/top.txt": false,
-		"web/big1.bin": true, "web/a/b/big2.bin": true, "web/big10.bin": false, "a+b/c/d": true, "aab/c": false,
-	} {
-		if p.match(name) != want {
-			t.Errorf("%s: want %t", name, want)
-		}
-	}
-}
 
 func TestBuild_selectsTheFilesOfAnApplication(t *testing.T) {
 	kept := []string{".config/worker.yml", "app.py", "docs/terms.md", "lab/__init__.py", "lab/tests/results.html", "lab/tests/results.py",
@@ -33,7 +22,7 @@ func TestBuild_selectsTheFilesOfAnApplication(t *testing.T) {
 	}
 	files["app.py"], files[".gitignore"] = `open("shop/static/logo.png")`, "*.mo\nstaticfiles/\nlocal_settings.py\nlogs\n*.csv"
 	files["pyproject.toml"] = "[tool.windrow]\ninclude = ['.config/w*.yml', 'docs/terms.md', '*/static/*.css']\nexclude = ['docs']"
-	dir := write(t, files)
+	dir := projecttest.Write(t, files)
 	if out, err := exec.Command("git", "init", "-q", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -1,30 +1,20 @@
 package project
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
 	"regexp"
-	"strconv"
+	"strings"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/pydeps"
 	"github.com/windrow-dev/windrow/runtime/source"
 	"github.com/windrow-dev/windrow/runtime/source/wheel"
 )
-
-// moduleSettings applies to all tasks of a module. It is [tool.windrow] in pyproject.toml, and
-// "windrow" in package.json.
-type moduleSettings struct {
-	Env              map[string]any `json:"env" toml:"env"`
-	Network          any            `json:"network" toml:"network"` // a text, or a list of them
-	OptionalPackages []string       `json:"-" toml:"optional-packages"`
-	OptionalPrograms []string       `json:"-" toml:"optional-programs"`
-	OptionalPaths    []string       `json:"-" toml:"optional-paths"`
-	OptionalHosts    []string       `json:"optional-hosts" toml:"optional-hosts"`
-	Connections      []string       `json:"-" toml:"connections"`
-	WarmUp           string         `json:"-" toml:"warm-up"`
-}
 
 // functionPath matches the name of a Python function with its module, as in an entry point.
 var functionPath = regexp.MustCompile(`^[\pL\pN_]+(\.[\pL\pN_]+)*:[\pL\pN_]+(\.[\pL\pN_]+)*$`)
@@ -33,16 +23,16 @@ var functionPath = regexp.MustCompile(`^[\pL\pN_]+(\.[\pL\pN_]+)*:[\pL\pN_]+(\.[
 // that of the folder around it that lists the dependencies. note receives the other settings in the folders up to top.
 func settingsFolder(dir, top, dependencies string, note func(string)) string {
 	chosen := dir
-	if dependencies != "" && !hasSettings(dir) && hasSettings(dependencies) {
+	if dependencies != "" && !pydeps.HasSettings(dir) && pydeps.HasSettings(dependencies) {
 		chosen = dependencies
 	}
 	for at := dir; at != top; {
 		at = filepath.Dir(at)
-		outer, _ := readPyproject(at) // folderRequirements has reported the errors that matter
-		file, s := filepath.Join(at, pyprojectFile), outer.Tool.Windrow
+		outer, _ := pydeps.ReadPyproject(at) // FolderRequirements has reported the errors that matter
+		file, s := filepath.Join(at, pydeps.PyprojectFile), outer.Tool.Windrow
 		switch {
-		case outer.hasSettings && at != chosen:
-			note("[tool.windrow] in " + file + " is not used: put the settings for this push into " + filepath.Join(chosen, pyprojectFile))
+		case outer.HasSettings && at != chosen:
+			note("[tool.windrow] in " + file + " is not used: put the settings for this push into " + filepath.Join(chosen, pydeps.PyprojectFile))
 		case s.Name+s.Entry != "" || len(s.Include)+len(s.Exclude) > 0:
 			note("name, entry, include and exclude in " + file + " are not used, because they describe that folder: push it instead")
 		}
@@ -77,9 +67,9 @@ func addSettings(m *source.Manifest, dir string) error {
 		}
 		switch value := value.(type) {
 		case string, int64, float64:
-			m.Env[name] = envText(value)
+			m.Env[name] = pydeps.EnvText(value)
 		case bool:
-			m.Env[name] = envText(value)
+			m.Env[name] = pydeps.EnvText(value)
 			if m.Language == Python {
 				m.Env[name] = map[bool]string{true: "True", false: "False"}[value]
 			}
@@ -90,23 +80,15 @@ func addSettings(m *source.Manifest, dir string) error {
 	return nil
 }
 
-// envText formats a value, and numbers without an exponent.
-func envText(value any) string {
-	if number, ok := value.(float64); ok {
-		return strconv.FormatFloat(number, 'f', -1, 64)
-	}
-	return fmt.Sprint(value)
-}
-
-func readSettings(language, dir string) (s moduleSettings, file string, err error) {
+func readSettings(language, dir string) (s pydeps.ModuleSettings, file string, err error) {
 	if language == Python {
-		p, err := readPyproject(dir)
-		return p.Tool.Windrow.moduleSettings, pyprojectFile, err
+		p, err := pydeps.ReadPyproject(dir)
+		return p.Tool.Windrow.ModuleSettings, pydeps.PyprojectFile, err
 	}
 	var p struct {
-		Windrow moduleSettings `json:"windrow"`
+		Windrow pydeps.ModuleSettings `json:"windrow"`
 	}
-	text, err := readSmall(filepath.Join(dir, packageFile))
+	text, err := fileset.ReadSmall(filepath.Join(dir, packageFile))
 	if err == nil {
 		err = json.Unmarshal(text, &p)
 	}
@@ -114,4 +96,11 @@ func readSettings(language, dir string) (s moduleSettings, file string, err erro
 		return s, packageFile, fmt.Errorf("%s: %w", packageFile, err)
 	}
 	return p.Windrow, packageFile, nil
+}
+
+// Names returns the module names in a folder's pyproject.toml: that of [tool.windrow], and that of the project in lower
+// case, with - for dots and spaces. Each can be empty. Build reports errors in the file.
+func Names(dir string) (own, project string) {
+	p, _ := pydeps.ReadPyproject(dir)
+	return p.Tool.Windrow.Name, strings.ToLower(strings.NewReplacer(" ", "-", ".", "-").Replace(cmp.Or(p.Project.Name, p.Tool.Poetry.Name)))
 }
