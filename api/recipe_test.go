@@ -16,7 +16,7 @@ import (
 )
 
 // TestEndpoints_haveAllSteps names what is missing of a new endpoint. The steps are in
-// CONTRIBUTING.md, "an HTTP endpoint".
+// docs/design/recipes.md, "an HTTP endpoint".
 func TestEndpoints_haveAllSteps(t *testing.T) {
 	client, err := clientCalls("../sdk")
 	if err != nil {

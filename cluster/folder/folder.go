@@ -42,8 +42,8 @@ type identity struct {
 }
 
 // format is the version of the layout of a data directory. It changes only if a program would misread the files of another one.
-// Format 1 belongs to the development builds before version 0.1.0.
-const format = 2
+// Formats 1 and 2 belong to the development builds before version 0.1.0.
+const format = 3
 
 // DamagedAdvice tells the operator what to do about damaged files.
 const DamagedAdvice = "empty the data directory and start the server again; it gets all data from the other servers. " +
@@ -92,7 +92,7 @@ func checkFormat(dir string) error {
 	switch {
 	case !isReadable, id.Format == format:
 		return nil
-	case id.Format == 1:
+	case id.Format == 1, id.Format == 2:
 		return fmt.Errorf("data directory %s was written by a development build before version 0.1.0, and cannot be upgraded: "+
 			"run that build, or use an empty data directory. Nothing was changed", dir)
 	}

@@ -118,7 +118,7 @@ func TestClose_releasesALockThatAChildHasInherited(t *testing.T) {
 }
 
 func TestOpen_refusesOtherFormats(t *testing.T) {
-	for _, text := range []string{`{"node_id": "a"}`, `{"node_id": "a", "format": 3}`} {
+	for _, text := range []string{`{"node_id": "a"}`, `{"node_id": "a", "format": 4}`} {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, identityName), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 var golden = flag.Bool("golden", false, "write the golden log of a version that is not released")
 
 // released is the newest machine version that users may run. Its golden log and
-// all older ones must never change. CONTRIBUTING.md explains when to write the
+// all older ones must never change. docs/design/recipes.md explains when to write the
 // log of a newer version again with make golden.
 const released = 0
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -27,7 +28,7 @@ func TestReleases_stillOpen(t *testing.T) {
 	checkout.OnlyFull(t) // it compiles Python
 	t.Parallel()
 	releases, err := os.ReadDir(releasesFolder)
-	if err != nil {
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
 	for _, release := range releases {
@@ -68,5 +69,21 @@ func runCommand(t *testing.T, program string, args ...string) {
 	t.Helper()
 	if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
 		t.Fatalf("%s %v: %v\n%s", program, args, err, out)
+	}
+}
+
+// TestReleases_candidateIsRefused uses the data of a candidate for version 0.1.0, whose formats have changed since.
+func TestReleases_candidateIsRefused(t *testing.T) {
+	t.Parallel()
+	const folder = "testdata/candidate"
+	old := testnode.New(t)
+	runCommand(t, "tar", "-xzf", filepath.Join(folder, dataFile), "-C", old.Dir)
+	old.Launch()
+	old.WaitFailure("cannot be upgraded")
+
+	n := testnode.Start(t, "--secrets-key-file", testnode.SecretsKey(t))
+	restore := exec.CommandContext(t.Context(), testnode.CommandLine(t), "--server", n.URL(), "cluster", "restore", filepath.Join(folder, backupFile))
+	if out, err := restore.CombinedOutput(); err == nil || !strings.Contains(string(out), "unreleased version") {
+		t.Errorf("the restore: %v\n%s", err, out)
 	}
 }

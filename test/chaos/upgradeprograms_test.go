@@ -57,7 +57,7 @@ func buildCommit(t *testing.T, commit string) string {
 	return filepath.Join(source, "bin", "windrowd")
 }
 
-// inventNextVersion returns an overlay that adds a command and a field, as CONTRIBUTING.md describes it.
+// inventNextVersion returns an overlay that adds a command and a field, as docs/design/recipes.md describes it.
 // Purging the queue new-command proposes the first, and purging the queue new-field sets the second.
 // It also adds two checks, which the modules in testdata/accepted fail.
 func inventNextVersion(t *testing.T) string {

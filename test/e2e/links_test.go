@@ -108,7 +108,7 @@ func TestDesignPages_nameExistingCode(t *testing.T) {
 			return filepath.SkipDir
 		case strings.HasSuffix(name, ".go"):
 			files = append(files, filepath.ToSlash(path))
-		case name == "DESIGN.md" || name == "CONTRIBUTING.md":
+		case name == "DESIGN.md" || name == "ARCHITECTURE.md" || name == "recipes.md":
 			pages = append(pages, path)
 		}
 		return nil

@@ -22,6 +22,8 @@ def outside():
     """Gives the site's path of each page outside of docs/ by the repository's."""
     pages = {
         "README.md": "index.md",
+        "ARCHITECTURE.md": "architecture.md",
+        "test/README.md": "tests.md",
         "CONTRIBUTING.md": "contributing.md",
         "examples/wasm/README.md": "examples/index.md",
     }
