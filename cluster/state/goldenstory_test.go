@@ -283,7 +283,7 @@ func (w *goldenWriter) backfill() {
 	w.do(&command.PutDocument{Kind: command.KindWorkflow, Namespace: storySpace, Name: "flow", Digest: "1", Body: []byte("{}"), Graph: &plan.Part,
 		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 60e9, Leaves: true}})
 	for range 2 {
-		w.do(&command.StartRun{Namespace: storySpace, Workflow: "flow", ID: w.id(), Meta: []byte("{}"), Backfill: "past", BackfillRuns: 1})
+		w.do(&command.StartRun{Namespace: storySpace, Version: 1, Workflow: "flow", ID: w.id(), Meta: []byte("{}"), Backfill: "past", BackfillRuns: 1})
 	}
 	for _, do := range []command.RunAction{command.ActionPause, command.ActionResume, command.ActionCancel} {
 		w.do(&command.ControlWorkflowRuns{Namespace: storySpace, Workflow: "flow", Backfill: "past", Action: do, Idem: w.idem(string('0' + rune(do))),

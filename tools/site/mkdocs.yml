@@ -132,4 +132,7 @@ nav:
       - Sandboxes: design/runtime/host.md
       - Module checks: design/runtime/module.md
       - HTTP API design: design/api.md
+      - Architecture: architecture.md
       - Contributing: contributing.md
+      - Recipes: design/recipes.md
+      - Tests: tests.md
