@@ -95,8 +95,8 @@ func TestDemo(t *testing.T) {
 		goIn(t, "../..", wasip1, "build", "-buildmode="+mode, "-buildvcs=false", "-ldflags=-s -w", "-o", filepath.Join(bin, "wasm", name+".wasm"), "./examples/wasm/"+name)
 	}
 	out := goIn(t, "../..", append(testnode.Env(t), "CGO_ENABLED=0"), "run", "./examples/demo", "-bin", bin)
-	for _, promised := range []string{"for review", "kill -9 of the node", "byte for byte, those expected",
-		"byte for byte the one expected", "waits for a person", "a report of", "once a tick", "a shell script as a module: 422"} {
+	for _, promised := range []string{"for review", "kill -9", "students, exactly as expected",
+		"a course of", "approved it", "a report of", "one for each tick", "uploading a shell script: 422"} {
 		if !strings.Contains(out, promised) {
 			t.Errorf("the demo does not say %q:\n%s", promised, out)
 		}

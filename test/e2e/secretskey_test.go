@@ -127,7 +127,7 @@ func stateIn(t *testing.T, file string) []byte {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return state
+			return testnode.SnapshotContent(t, state)
 		}
 	}
 }

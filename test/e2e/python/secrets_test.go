@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/backup"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
+	"github.com/windrow-dev/windrow/test/testnode"
 	"github.com/windrow-dev/windrow/test/testnode/inprocess"
 	"github.com/windrow-dev/windrow/test/testnode/source"
 )
@@ -211,6 +212,7 @@ func backupContent(t *testing.T, n *inprocess.Node) []byte {
 			_, err = content.ReadFrom(r)
 		}
 	}
+	content.Write(testnode.SnapshotContent(t, content.Bytes()))
 	if !errors.Is(err, io.EOF) || !bytes.Contains(content.Bytes(), []byte("signer")) {
 		t.Fatalf("read the backup: %v", err)
 	}

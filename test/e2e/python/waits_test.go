@@ -133,8 +133,12 @@ func checkWaits(t *testing.T, c *windrow.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run, err := c.Runs.Wait(ctx, started.ID); err != nil || string(run.Result) != "true" {
-		t.Errorf("with files: %+v, %v", run, err)
+	run, err := c.Runs.Wait(ctx, started.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(run.Result) != "true" {
+		t.Errorf("with files: %s, %+v", run.Result, run.Error)
 	}
 	await := func(want string) {
 		testnode.Poll(t, want, func() error {
