@@ -351,3 +351,15 @@ func TestHandleCall_endsTheContextAfterTheReply(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestDial_waitingCallersShareAFailure(t *testing.T) {
+	a, ctx := mustListen(t, "a", peer.Config{}), within(t)
+	var callers sync.WaitGroup
+	for range 100 {
+		callers.Go(func() { _, _ = a.DialBulk(ctx, "127.0.0.1:4", "echo") })
+	}
+	callers.Wait()
+	if ctx.Err() != nil {
+		t.Error("the callers have tried the dead address one after the other")
+	}
+}

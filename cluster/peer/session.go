@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/yamux"
@@ -94,7 +95,8 @@ type peerConn struct {
 	n *Net
 	route
 
-	turn chan struct{} // held while opening a session; a channel, so that waiting can be cancelled
+	turn        chan struct{}         // held while opening a session; a channel, so that waiting can be cancelled
+	lastFailure atomic.Pointer[error] // of an attempt to connect that its caller has not cancelled
 
 	mu       sync.Mutex
 	session  *yamux.Session
@@ -204,11 +206,13 @@ func (l *peerConn) peer() identity {
 }
 
 // open returns the open session or opens one. After a failure it first waits
-// for the pause to end, unless ctx ends earlier.
+// for the pause to end, unless ctx ends earlier. Callers that wait for an attempt share its failure.
+// If each made its own, the last of a hundred would need minutes to move on from a dead server.
 func (l *peerConn) open(ctx context.Context) (*yamux.Session, error) {
 	if s := l.current(); s != nil {
 		return s, nil
 	}
+	earlier := l.lastFailure.Load()
 	select {
 	case l.turn <- struct{}{}:
 		defer func() { <-l.turn }()
@@ -219,6 +223,9 @@ func (l *peerConn) open(ctx context.Context) (*yamux.Session, error) {
 	}
 	if s := l.current(); s != nil {
 		return s, nil
+	}
+	if failure := l.lastFailure.Load(); failure != earlier {
+		return nil, *failure
 	}
 	if err := l.pause(ctx); err != nil {
 		return nil, err
@@ -250,6 +257,9 @@ func (l *peerConn) connect(ctx context.Context) (*yamux.Session, error) {
 		defer l.mu.Unlock()
 		pause := min(firstPause<<min(l.failures, 10), longPause)
 		l.failures++
+		if ctx.Err() == nil {
+			l.lastFailure.Store(new(err))
+		}
 		l.retryAt = time.Now().Add(pause)
 		return nil, err
 	}
