@@ -16,16 +16,22 @@ type Files interface {
 	Ensure(ctx context.Context, digest string) error
 }
 
-// fetchTries is the number of tries to fetch a file. With their pauses, they last for about 30 s.
+// fetchTries is the number of tries to fetch a file outside of gaps. With their pauses, they last for about 30 s.
 const fetchTries = 10
 
 // patientFiles retries fetches, so that a restart of the servers fails no task.
-type patientFiles struct{ Files }
+type patientFiles struct {
+	Files
+	gaps *gaps
+}
 
 // Open implements taskfiles.Store.
-func (f patientFiles) Open(ctx context.Context, digest string) (io.ReadCloser, int64, error) {
+func (f patientFiles) Open(ctx context.Context, digest string) (blob io.ReadCloser, size int64, err error) {
 	for try := 1; ; try++ {
-		blob, size, err := f.Files.Open(ctx, digest)
+		f.gaps.outlast(ctx, func() bool {
+			blob, size, err = f.Files.Open(ctx, digest)
+			return err == nil
+		})
 		if err == nil || try == fetchTries || ctx.Err() != nil {
 			return blob, size, err
 		}
@@ -47,7 +53,7 @@ func (w *Worker) prepareFiles(ctx context.Context, j *job, p *queue.Payload) *fa
 	if err != nil {
 		return &fault{err: &queue.Error{Type: queue.ErrInputDamaged, Message: err.Error()}}
 	}
-	store := patientFiles{w.cfg.Files}
+	store := patientFiles{w.cfg.Files, &w.gaps}
 	for _, f := range inputs {
 		blob, _, err := store.Open(ctx, f.Digest)
 		if err != nil {

@@ -43,8 +43,9 @@ var errNoAnswer = errors.New("no server has answered the request for the key of 
 type recordStore struct {
 	cfg  *Config
 	slow *sync.WaitGroup // of the worker
-	code host.CodeStore  // only loads. Each session stores its own, because the next one can belong to a restored cluster
-	mu   sync.Mutex      // protects the keys of sessions
+	gaps *gaps
+	code host.CodeStore // only loads. Each session stores its own, because the next one can belong to a restored cluster
+	mu   sync.Mutex     // protects the keys of sessions
 
 	accountOf func(*job) account
 }
@@ -181,7 +182,11 @@ func (rs *recordStore) store(ctx, life context.Context, j *job) bool {
 	switch o := j.outcome; {
 	case o.Record == nil:
 	case !o.OK:
-		o.Record = rs.sealFailed(life, j, o.Record.Data)
+		plain := o.Record.Data
+		rs.gaps.outlast(ctx, func() bool {
+			o.Record = rs.sealFailed(life, j, plain)
+			return o.Record != nil
+		})
 	default:
 		o.Record, err = rs.sealWithRetries(ctx, j, o.Record.Data)
 		switch refused := quotaFailure(err); {

@@ -96,6 +96,8 @@ func (w *Worker) serve(ctx context.Context, link workerproto.Conn) error {
 	defer cancel()
 	defer link.Close()
 	l := &activeConn{Conn: link, end: cancel}
+	w.gaps.conn.Store(l)
+	defer w.gaps.conn.Store(nil)
 	w.mu.Lock()
 	t := w.session
 	t.resendProgress()
@@ -185,9 +187,13 @@ func (w *Worker) nextBeat(t *session, last time.Time) time.Duration {
 	return min(left, soon)
 }
 
+// beatWithin returns the time limit for the reply to a heartbeat, for a session's timeout. It only guards against a leader that
+// hangs, because a dead connection ends by itself. On a slow link, the reply can wait for seconds behind pushes and reports.
+func beatWithin(timeout time.Duration) time.Duration { return max(2*time.Second, timeout/4) }
+
 func (w *Worker) beatOnce(ctx context.Context, l *activeConn, b workerproto.Heartbeat) error {
 	sent := time.Now()
-	limited, cancel := context.WithTimeout(ctx, beatWithin)
+	limited, cancel := context.WithTimeout(ctx, beatWithin(l.HelloReply().Timeout))
 	defer cancel()
 	if err := l.Heartbeat(limited, b); err != nil {
 		return fmt.Errorf("heartbeat: %w", err)

@@ -105,7 +105,12 @@ func (w *Worker) storeLog(ctx context.Context, j *job) {
 	if !j.longLog() {
 		return
 	}
-	digest, err := w.accountOf(j).Put(ctx, j.log)
+	var digest string
+	var err error
+	w.gaps.outlast(ctx, func() bool {
+		digest, err = w.accountOf(j).Put(ctx, j.log)
+		return err == nil
+	})
 	if quotaFailure(err) != nil {
 		return
 	}

@@ -15,10 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/runtime/host"
 )
 
-const (
-	beatEvery  = 500 * time.Millisecond
-	beatWithin = 2 * time.Second // time limit for the acknowledgement of a heartbeat
-)
+const beatEvery = 500 * time.Millisecond
 
 // Config describes a worker. Queues, Labels, MaxConcurrency and Cores are optional.
 type Config struct {
@@ -62,6 +59,7 @@ type Worker struct {
 	stopped    chan struct{}   // closed when Run has returned
 	slow       sync.WaitGroup  // jobs that load or store values
 	ctx        context.Context // of Run
+	gaps       gaps
 	records    recordStore
 	turns      *turns.Table // see account.Compute
 	// largeTurns are for large results. Those of other namespaces wait for their memory, so they must not wait behind other work.
@@ -93,7 +91,7 @@ func New(cfg Config) *Worker {
 		work:   make(chan struct{}, 1), fresh: make(chan struct{}, 1), checkLease: make(chan struct{}, 1),
 		quiet: make(chan struct{}, 1), drained: make(chan struct{}, 1), leave: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow, accountOf: w.accountOf}
+	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow, gaps: &w.gaps, accountOf: w.accountOf}
 	w.turns, w.largeTurns = turns.New(max(1, cfg.Cores/2)), turns.New(1)
 	return w
 }
