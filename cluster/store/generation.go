@@ -2,8 +2,6 @@ package store
 
 import (
 	"bytes"
-	"cmp"
-	"io"
 	"slices"
 	"time"
 	"unsafe"
@@ -152,58 +150,4 @@ func (a *arena) copy(b []byte) []byte {
 	a.free = a.free[n:]
 	copy(out, b)
 	return out
-}
-
-// A Patch replaces all records of a snapshot whose keys have a prefix.
-type Patch struct {
-	prefix []byte
-	each   func(yield func(key, value []byte) bool) error // the new records, in the order of their keys
-}
-
-// Keep returns a patch with the records that the store has now. Their values must be small.
-func (s *Store) Keep(prefix []byte) Patch {
-	return Patch{prefix, func(yield func(key, value []byte) bool) error { return s.Scan(prefix, nil, false, yield) }}
-}
-
-// Only returns a patch with one record, whose key must have the prefix.
-func Only(prefix, key, value []byte) Patch {
-	return Patch{prefix, func(yield func(key, value []byte) bool) error {
-		yield(key, value)
-		return nil
-	}}
-}
-
-// Overlay copies a snapshot with patches, and returns the uncompressed size of the copy in bytes. No prefix may
-// begin with another one.
-func Overlay(to io.Writer, snapshot io.Reader, patches ...Patch) (size int64, err error) {
-	sw := newSnapshotWriter(to)
-	left := slices.SortedFunc(slices.Values(patches), func(a, b Patch) int { return bytes.Compare(a.prefix, b.prefix) })
-	begun := false
-	// insert writes what comes before a key of the snapshot: the head and the patches. nil is its end.
-	insert := func(h snapshotHead, key []byte) error {
-		if !begun {
-			sw.head(h)
-			begun = true
-		}
-		for ; len(left) > 0 && (key == nil || bytes.Compare(left[0].prefix, key) <= 0); left = left[1:] {
-			err := left[0].each(func(k, v []byte) bool { return sw.pair(k, v) == nil })
-			if err := cmp.Or(err, sw.err); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	h, err := readSnapshot(snapshot, func(h snapshotHead, key, value []byte) error {
-		if err := insert(h, key); err != nil || slices.ContainsFunc(patches, func(p Patch) bool { return bytes.HasPrefix(key, p.prefix) }) {
-			return err
-		}
-		return sw.pair(key, value)
-	})
-	if err == nil {
-		err = insert(h, nil)
-	}
-	if err == nil {
-		err = sw.finish()
-	}
-	return sw.size, err
 }

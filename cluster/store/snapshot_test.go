@@ -122,11 +122,15 @@ func TestOverlay_takesPrefixesFromTheStore(t *testing.T) {
 		snapshot []byte
 		want     map[string]string
 	}{
-		{empty, map[string]string{"b2": "new", "d1": "new"}},
-		{old, map[string]string{"a": "old", "b2": "new", "c": "old", "d1": "new"}},
+		{empty, map[string]string{"b2": "new", "c1": "was "}},
+		{old, map[string]string{"a": "old", "b2": "new", "c": "old", "c1": "was old"}},
 	} {
+		edit := Edit([]byte("c"), func(records map[string][]byte) error {
+			records["c1"] = append([]byte("was "), records["c"]...)
+			return nil
+		})
 		var mixed bytes.Buffer
-		if _, err := Overlay(&mixed, bytes.NewReader(x.snapshot), Only([]byte("d"), []byte("d1"), []byte("new")), s.Keep([]byte("b"))); err != nil {
+		if _, err := Overlay(&mixed, bytes.NewReader(x.snapshot), edit, s.Keep([]byte("b"))); err != nil {
 			t.Fatal(err)
 		}
 		dir := t.TempDir()

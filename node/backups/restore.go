@@ -155,8 +155,10 @@ func (s *Service) restoreHere(ctx context.Context, r *wire.Restore) error {
 // prepareState copies the state of a backup, and pauses it. With keepAccess, the copy has the tokens and the audit log that
 // the cluster has now. Otherwise, a restore would undo revocations and hide what has happened since the backup.
 func (s *Service) prepareState(to io.Writer, snapshot io.Reader, keepAccess bool) error {
-	key, value := state.PauseRecord()
-	patches := []store.Patch{store.Only(keys.ByNames(keys.KindDocument, command.KindPause), key, value)}
+	var patches []store.Patch
+	for _, edit := range s.server.Machine().RestoreEdits() {
+		patches = append(patches, store.Edit(edit.Prefix, edit.Apply))
+	}
 	if keepAccess {
 		now := s.server.Store()
 		patches = append(patches, now.Keep(keys.ByNames(keys.KindDocument, command.KindToken)),
