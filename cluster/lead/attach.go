@@ -53,9 +53,6 @@ func (t *term) attach(ctx context.Context, h *workerproto.Hello) (*conn, error) 
 	}
 	c.attached.Concurrency = now.Limit
 	out, kills := t.cfg.Machine.Outstanding(v.Session)
-	if t.paused { // the assignments are those in a backup
-		out = nil
-	}
 	c.fill(out, kills, h.Held)
 	return c, nil
 }
@@ -198,6 +195,7 @@ type session struct {
 	worker  string
 	timeout time.Duration // of silence, after which it ends
 	conn    *conn         // nil while the worker is not connected
+	dropped bool          // a connection has ended during this term
 	heard   time.Time
 	begun   []workerproto.Begun
 

@@ -14,10 +14,10 @@ import (
 	"github.com/windrow-dev/windrow/queue/workerproto"
 )
 
-// Limits of one push.
+// Limits of one push. The replies to heartbeats wait behind it, and a new connection sends it again from its start.
 const (
 	pushItems = 256
-	pushBytes = 1 << 20
+	pushBytes = 128 << 10
 )
 
 // conn is a worker's connection. The goroutine that applies log entries only appends to
@@ -104,7 +104,8 @@ func (c *conn) end(why error) {
 	c.t.mu.Lock()
 	defer c.t.mu.Unlock()
 	if c.session.conn == c {
-		c.session.conn = nil
+		c.session.conn, c.session.dropped = nil, true
+		c.t.wakeMonitor()
 	}
 	c.fail(why)
 }

@@ -83,8 +83,9 @@ func (t *term) checkSessions(now time.Time) (next time.Time, some bool) {
 // checkSession starts what is due for a session, and returns when it may next be due.
 func (t *term) checkSession(s *session, now time.Time) time.Time {
 	owes := s.silentSince()
-	// A session that was marked as silent stays so until its worker is connected.
-	silent := now.Sub(owes) >= silentAfter || s.silent && s.conn == nil
+	// A session that was marked as silent stays so until its worker is connected. A closed connection counts at once:
+	// its process has probably died, so each further task would wait for the timeout, and fail if it may run only once.
+	silent := now.Sub(owes) >= silentAfter || s.conn == nil && (s.silent || s.dropped)
 	if s.conn != nil && now.Sub(owes) >= reconnectAfter && now.Sub(s.heard) < reconnectAfter {
 		s.detach(workerproto.ErrSilent) // it sends heartbeats but receives nothing: make it reconnect
 		owes = s.heard

@@ -109,3 +109,17 @@ func TestDrain_endsWithTheLease(t *testing.T) {
 		}
 	})
 }
+
+func TestClosedConnection_stopsNewWorkAtOnce(t *testing.T) {
+	rigged(t, func(t *testing.T, c *cluster) {
+		h := attachHand(t, c, "w", 1)
+		h.Close()
+		if took := h.until("silent", isHeld); !about(took, 0) {
+			t.Errorf("the worker could get tasks for another %s", took)
+		}
+		h.attach()
+		if took := h.until("back", isFree); !about(took, 0) {
+			t.Errorf("the worker got no tasks for another %s", took)
+		}
+	})
+}
