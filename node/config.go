@@ -15,6 +15,7 @@ import (
 	"github.com/windrow-dev/windrow/api/signin"
 	"github.com/windrow-dev/windrow/internal/egress"
 	"github.com/windrow-dev/windrow/node/backups"
+	"github.com/windrow-dev/windrow/node/hostcalls"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/module"
@@ -124,8 +125,8 @@ func (c *Config) Check() error {
 	if c.BackupEvery < backups.CheckEvery {
 		fault("--backup-every %s: must be at least %s", c.BackupEvery, backups.CheckEvery)
 	}
-	if c.WorkerTimeout < workerproto.MinTimeout {
-		fault("--worker-timeout %s: must be at least %s", c.WorkerTimeout, workerproto.MinTimeout)
+	if c.WorkerTimeout < workerproto.MinTimeout || c.WorkerTimeout > hostcalls.MaxOutage {
+		fault("--worker-timeout %s: must be between %s and %s", c.WorkerTimeout, workerproto.MinTimeout, hostcalls.MaxOutage)
 	}
 	if c.DrainTimeout < 0 {
 		fault("--drain-timeout %s: must not be negative", c.DrainTimeout)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/windrow-dev/windrow/api/endpoint"
 	"github.com/windrow-dev/windrow/cluster/peer"
+	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/capability"
 	"github.com/windrow-dev/windrow/sdk/abi"
@@ -29,6 +30,10 @@ const (
 	// avoidFor is the time for which a server that has failed is asked last.
 	avoidFor = 30 * time.Second
 )
+
+// MaxOutage is the longest outage that an attempt may survive. Servers forget the idempotency key of a call after
+// that time, so a later try could take effect a second time.
+const MaxOutage = time.Duration(idempotency.BriefTTL)
 
 // thisNode stands for the node's own Service in a list of Raft addresses.
 const thisNode = ""

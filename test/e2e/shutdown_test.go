@@ -57,7 +57,7 @@ func TestShutdown_waitsUntilTheSecondSignal(t *testing.T) {
 // TestRestart_freesTasksOnlyWithProof uses a timeout that no test can wait for.
 func TestRestart_freesTasksOnlyWithProof(t *testing.T) {
 	t.Parallel()
-	c := testnode.NewCluster(t, 1, "--role", "server", "--worker-timeout", "1h")
+	c := testnode.NewCluster(t, 1, "--role", "server", "--worker-timeout", "5m")
 	cl := c.Client()
 	testnode.Push(t, cl, guests.Sleep)
 	original := c.AddWorker("--drain-timeout", "0s")

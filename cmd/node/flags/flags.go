@@ -49,7 +49,7 @@ func New() *pflag.FlagSet {
 	f.StringSlice("queues", nil, "queues that this node's worker serves (default all)")
 	f.StringSlice("labels", nil, "labels of this node's worker, key=value")
 	f.String("worker-timeout", workerproto.DefaultTimeout.String(),
-		"on servers: how long a silent worker keeps its tasks; applies to workers that start afterwards")
+		"on servers: how long a silent worker keeps its tasks, 3s to 5m; applies to workers that start afterwards")
 	f.String("drain-timeout", "10m", "how long a stopping node waits for its running attempts; a second signal ends the wait")
 	f.Int("raft-timeout-factor", 1, "multiplier for the timeouts of Raft and of connections between nodes, 1 to 10; failover takes about that many seconds")
 	f.String("max-timeout", "24h", "longest timeout of an attempt")
