@@ -266,11 +266,11 @@ func TestRestore_makesTheOldTokensValid(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "windrow.backup")
 	mustCLI(t, old, "cluster", "backup", file)
 	mustCLI(t, fresh, "cluster", "restore", file)
-	mustCLI(t, fresh, "cluster", "resume")
 	if out, code := cli(t, fresh, "cluster", "status"); code != 4 {
 		t.Errorf("the new cluster's token: exit code %d: %s", code, out)
 	}
 	fresh[0].Token = old[0].Token
+	mustCLI(t, fresh, "cluster", "resume")
 	mustCLI(t, fresh, "cluster", "status")
 }
 

@@ -59,7 +59,7 @@ its audit log instead.`,
 			if err != nil {
 				return err
 			}
-			tokens := "If you have revoked tokens since then, revoke them again"
+			tokens := "Only the backup's tokens are valid now. If you have revoked tokens since then, revoke them again"
 			if r.replace {
 				tokens = "The cluster has kept its tokens and its audit log"
 			}
