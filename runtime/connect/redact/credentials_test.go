@@ -83,3 +83,33 @@ func FuzzAutomaton(f *testing.F) {
 		}
 	})
 }
+
+func TestExact_masksPasswordsInOtherNotations(t *testing.T) {
+	for _, secret := range []string{
+		`{"host": "db.example", "password": 73914628}`,
+		`{"host": "db.example", "extra": {"PWD": "73914628"}}`,
+		`{"host": "db.example", "smtp_pass": "73914628"}`,
+		`{"extra": {"odbc_connect": "Server=db.example;PWD={73914628};Encrypt=yes"}}`,
+		`host=db.example password='73914628' sslmode=require`,
+		`jdbc:sqlserver://db.example;user=etl;password=73914628`,
+		`AccountName=db.example;AccountKey=73914628`,
+		"HOST=db.example\nURL=redis://:73914628@db.example\n",
+	} {
+		log := []byte("db.example 73914628")
+		exact(t, secret).Mask(log)
+		if string(log) != "db.example ********" {
+			t.Errorf("with the secret %s, the log shows %s", secret, log)
+		}
+	}
+}
+
+func TestWithMasks_leavesRoomForSecrets(t *testing.T) {
+	var e *Exact
+	var err error
+	for i := 0; i < 2*maxSecrets && err == nil; i++ {
+		e, err = e.WithMasks(fmt.Appendf(nil, `"token-%d"`, i))
+	}
+	if _, err := e.With("a secret"); err != nil {
+		t.Error(err)
+	}
+}

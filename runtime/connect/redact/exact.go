@@ -2,7 +2,6 @@ package redact
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"iter"
 	"maps"
@@ -22,6 +21,7 @@ type Exact struct {
 	lines     map[string]secrecy // of keys in PEM format, which programs indent and quote
 	size      int                // of forms and lines in memory
 	values    int                // number of secrets and masked values
+	masks     int                // number of secrets that WithMasks has added
 	multiline int                // see Multiline
 }
 
@@ -53,7 +53,7 @@ const (
 
 // ErrTooMany reports that an Exact cannot find further secrets.
 var ErrTooMany = errors.New("too many secrets, or too long ones: the limits are 100 for each attempt, " +
-	"500 with the passwords and keys in them, and 4 MiB for all their encodings")
+	"500 with the passwords and keys in them and other masked values, and 4 MiB for all their encodings")
 
 // With returns an Exact that also finds these secrets.
 func (e *Exact) With(secrets ...string) (*Exact, error) {
@@ -81,8 +81,8 @@ func (e *Exact) With(secrets ...string) (*Exact, error) {
 
 // WithMasks returns an Exact that also masks the strings in a JSON value. Of an object, it masks only the credentials.
 func (e *Exact) WithMasks(value []byte) (*Exact, error) {
-	var decoded any
-	if err := json.Unmarshal(value, &decoded); err != nil {
+	decoded, err := decodeJSON(value)
+	if err != nil {
 		return e, err
 	}
 	var found credentials
@@ -94,7 +94,7 @@ func (e *Exact) WithMasks(value []byte) (*Exact, error) {
 }
 
 func (e *Exact) exceedsLimits() bool {
-	return len(e.secrets) > maxSecrets || e.values > maxValues || e.size > maxSize
+	return len(e.secrets)-e.masks > maxSecrets || e.values > maxValues || e.size > maxSize
 }
 
 // Secrets returns the list from which With makes the same Exact again. The caller must not change the list.
@@ -108,6 +108,7 @@ func (e *Exact) Secrets() []string {
 func (e *Exact) add(secret string) {
 	e.secrets = append(e.secrets, secret)
 	if value, isMask := strings.CutPrefix(secret, maskMark); isMask {
+		e.masks++
 		e.addValue(value, notInTexts)
 		return
 	}
