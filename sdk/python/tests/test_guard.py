@@ -4,7 +4,9 @@ import dataclasses
 import datetime
 import functools
 import importlib.util
+import itertools
 import json
+import operator
 import pathlib
 import typing
 import unittest
@@ -80,6 +82,18 @@ def by_type(value):
     return 1
 
 
+class Kinds:
+    @functools.singledispatchmethod
+    def of(self, value):
+        return 1
+
+    def __getitem__(self, value):
+        return isinstance(value, list)
+
+
+TABLES = {"kinds": Kinds()}
+
+
 class Guard(unittest.TestCase):
     def test_results_cannot_be_inspected(self):
         code = is_list.__code__
@@ -100,9 +114,14 @@ class Guard(unittest.TestCase):
             lambda r: Box(r).is_empty,
             lambda r: Batch(r).rows,
             lambda r: by_type(r),
+            lambda r: Kinds().of(r),
+            lambda r: TABLES["kinds"][r],
+            lambda r: list(filter(functools.partial(operator.is_not, None), [r.note])),
+            lambda r: list(itertools.starmap(isinstance, [(r, list)])),
+            lambda r: len(list(itertools.groupby([r], key=type))),
         ):
             with self.subTest(line=function.__code__.co_firstlineno):
-                self.assertRaisesRegex(DefinitionError, "cannot apply (isinstance|type|__class__|`is`|match) to", using(function).describe)
+                self.assertRaisesRegex(DefinitionError, "cannot apply (isinstance|type|__class__|`is`|is_not|match) to", using(function).describe)
         self.assertIs(is_list.__code__, code)
 
     def test_constants_can_be_inspected(self):

@@ -16,6 +16,7 @@ import enum
 import functools
 import gc
 import inspect
+import itertools
 import linecache
 import pathlib
 import re
@@ -36,6 +37,17 @@ from ._values import Value
 _GLOBAL = "__windrow_guard__"
 _TRY = (ast.Try, getattr(ast, "TryStar", ast.Try))  # Python 3.10 has no except*
 _READ_THE_FRAME = (locals, globals, vars, dir, eval, exec, breakpoint)
+_CALLING_ITERATORS = (
+    map,
+    filter,
+    itertools.accumulate,
+    itertools.dropwhile,
+    itertools.filterfalse,
+    itertools.groupby,
+    itertools.starmap,
+    itertools.takewhile,
+)
+"""These classes pass their items to a function, which needs the checks."""
 _PASS_VALUES_ON = frozenset(
     "join format format_map replace substitute dedent cleandoc append extend insert update setdefault setattr cast copy"
     " deepcopy asdict sum reduce print debug info warning".split()
@@ -91,7 +103,7 @@ def matched(subject: Any) -> Any:
 
 
 def owner(value: Any, attribute: str) -> Any:
-    """Returns the object before a dot."""
+    """Returns the object before a dot or a subscript."""
     _add_checks(value)  # the attribute can be a property
     return inspected(value, attribute) if attribute == "__class__" else known(value, attribute)
 
@@ -223,8 +235,10 @@ def guarded(function: Any) -> Any:
         sys.modules.get("random"), "_inst", ...
     ):
         raise DefinitionError(f"{function.__name__}() would run once, at the upload: call it in a task")
-    if function is map:
-        return lambda mapped, *iterables: map(guarded(mapped), *iterables)
+    if type(function) is type and function in _CALLING_ITERATORS:
+        return lambda *args, **named: function(*map(guarded, args), **{name: guarded(named[name]) for name in named})
+    if _is_dispatch_method(function):
+        return lambda value, *others, **named: function(inspected(value, "type"), *others, **named)
     if isinstance(function, functools.partial):
         return functools.partial(guarded(function.func), *function.args, **function.keywords)
     if _is_own(inspect.getattr_static(type(function), "__call__", None)):
@@ -274,6 +288,13 @@ def guarded(function: Any) -> Any:
         return function(*args, **kwargs)
 
     return call
+
+
+def _is_dispatch_method(function: Any) -> bool:
+    """Reports whether a value is a bound ``functools.singledispatchmethod``, whose class depends on the version of Python."""
+    if type(function) is not types.FunctionType and type(function).__module__ != "functools":
+        return False
+    return type(getattr(getattr(function, "register", None), "__self__", None)) is functools.singledispatchmethod
 
 
 def _is_own(function: Any) -> bool:
@@ -414,7 +435,7 @@ class _Checks(ast.NodeTransformer):
             case ast.Attribute(value, name) as attribute:
                 attribute.value = _call("owner", value, name)
             case ast.Subscript() as subscript:
-                subscript.value = _call("known", subscript.value, "[…]")
+                subscript.value = _call("owner", subscript.value, "[…]")
             case ast.FormattedValue(value, conversion, form) as field if form or conversion in map(ord, "ra"):
                 field.value = _call("known", value, "a format")
             case ast.BinOp(left, ast.Mod(), right):
