@@ -17,6 +17,8 @@ var (
 	celeryName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_-]*(\.[\pL\pN_-]+)*(:[\pL\pN_]*)?$`)
 	// hasCeleryApp matches code that can create or import an application.
 	hasCeleryApp = regexp.MustCompile(`(?im)^[^#\n]*(?:celery.*\bimport\b|\bimport\b.*(?:celery|app\b))`)
+	// namesCelery matches code that mentions Celery outside of comments.
+	namesCelery = regexp.MustCompile(`(?im)^[^#\n]*celery`)
 )
 
 // fileExtensions lists the endings with which a name is that of a file, even if the file is missing.
@@ -41,7 +43,7 @@ func CeleryApp(path string) (dir, entry string) {
 // mayImport reports whether a name can be an application of the project in a folder, or of its dependencies.
 func mayImport(dir, name string) bool {
 	file := filepath.Join(dir, name+".py")
-	if slices.Contains(fileExtensions, filepath.Ext(name)) || fileset.PythonMatches(file, usesSDK) && !fileset.PythonMatches(file, hasCeleryApp) {
+	if slices.Contains(fileExtensions, filepath.Ext(name)) || hasOnlyOwnTasks(file) {
 		return false
 	}
 	top := topPackage(name)
@@ -51,10 +53,16 @@ func mayImport(dir, name string) bool {
 
 // isCeleryPackage reports whether a folder is a package in which Celery would find an application, and not a whole project.
 func isCeleryPackage(dir string) bool {
+	first := filepath.Join(dir, "__init__.py")
 	if fileset.Exists(dir, pydeps.PyprojectFile) || fileset.Exists(dir, "manage.py") {
 		return false
 	}
-	return fileset.Exists(dir, "celery.py") || fileset.Exists(dir, "celery/__init__.py") || fileset.PythonMatches(filepath.Join(dir, "__init__.py"), hasCeleryApp)
+	return fileset.Exists(dir, "celery.py") || fileset.Exists(dir, "celery/__init__.py") || fileset.PythonMatches(first, hasCeleryApp) && !hasOnlyOwnTasks(first)
+}
+
+// hasOnlyOwnTasks reports whether a file uses Windrow's SDK and not Celery. Any "app" that it imports is then something else.
+func hasOnlyOwnTasks(file string) bool {
+	return fileset.PythonMatches(file, usesSDK) && !fileset.PythonMatches(file, namesCelery)
 }
 
 // topPackage returns the first part of an entry.

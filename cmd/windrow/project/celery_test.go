@@ -13,11 +13,11 @@ func TestCeleryApp_acceptsTheNamesOfCelery(t *testing.T) {
 	const app = "from celery import Celery\napp = Celery()"
 	dir := projecttest.Write(t, map[string]string{"jobs.py": app, "my-jobs.py": app, "proj/celery.py": app, "src/inner/celery.py": app,
 		"config/__init__.py": "from .celery_app import app as celery_app", "config/celery_app.py": app,
-		"native.py": task, "plain/__init__.py": "# no import of celery", "plain/tasks.py": task})
+		"chat/__init__.py": "import whatsapp\n" + task, "native.py": task, "plain/__init__.py": "# no import of celery", "plain/tasks.py": task})
 	for name, want := range map[string]string{
 		"jobs": "jobs:", "jobs.app": "jobs.app:", "jobs:app": "jobs:app", "my-jobs": "my-jobs:", "proj": "proj:", "proj.celery": "proj.celery:",
 		"inner": "inner:", "config": "config:", "config.celery_app": "config.celery_app:", "config.celery_app.app": "config.celery_app.app:",
-		"jobs.py": "", "jobs.wasm": "", "proj.py": "", "native": "", "plain": "", "absent": "",
+		"jobs.py": "", "jobs.wasm": "", "proj.py": "", "native": "", "plain": "", "chat": "", "absent": "",
 	} {
 		folder, entry := CeleryApp(filepath.Join(dir, name))
 		if entry != want {
