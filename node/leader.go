@@ -171,11 +171,13 @@ func (p currentMachine) Asset(name workflow.AssetName) (workflow.AssetView, bool
 	return p.Machine().Asset(name)
 }
 
-// Due implements lead.Machine. It includes the expiry of records on disk.
+// Due implements lead.Machine. It includes the expiry of records, on disk and in the quotas.
 func (p currentMachine) Due() (int64, bool) {
 	due, ok := p.Machine().Due()
-	if at := p.Store().NextExpiry(); at != 0 && (!ok || at < due) {
-		return at, true
+	for _, at := range [...]int64{p.Store().NextExpiry(), p.Machine().NextExpiry()} {
+		if at != 0 && (!ok || at < due) {
+			due, ok = at, true
+		}
 	}
 	return due, ok
 }

@@ -29,6 +29,8 @@ var Sentences = []Sentence{
 	{"past_failed", "node run",
 		"step %s did not succeed in run %s, the run before, and this step has depends_on_past: clear or mark it there, then clear this step"},
 	{"quota_deadlock", "cause", "all unfinished tasks of the namespace wait for the quota or for child runs, so none can finish: %s"},
+	{"quota_exhausted", "namespace limit", "cannot store the value, because namespace %q uses twice its quota bytes of %d. " +
+		"Delete finished tasks, or raise the quota: windrow namespace set %[1]s --quota bytes=N"},
 	{"record_refused", "cause", "cannot store the record of the durable function: %s"},
 	{"rejected", "", "a person has rejected this approval"},
 	{"replacement_cancelled", "run", "run %s, which replaces this task, was cancelled"},

@@ -73,6 +73,14 @@ type View struct {
 	Progress []byte `codec:"-"`
 	// Repeats is nil unless the task was queued again after a lost attempt.
 	Repeats *Repeats
+	// Charge is set for a finished task that belongs to no run.
+	Charge Charge
+}
+
+// Charge is what the records of a finished task or run count towards the quota for bytes. Blobs count separately.
+type Charge struct {
+	Bytes int64
+	Until int64 // machine time, soon after the records expire
 }
 
 // CallID returns the id to which the task's records belong.

@@ -93,6 +93,8 @@ type View struct {
 	Note         string            `codec:"-"` // note that users can edit
 	GraphID      queue.ID          // the id under which its graph is stored; zero for its own id
 	Clears       map[uint32]uint32 `codec:"-"`
+
+	Charge queue.Charge // of any run that has ended, with its tasks
 }
 
 // Result is the result of a successful run: a JSON text, or the digest of a

@@ -272,6 +272,9 @@ func (req *Request) Sync(usual Consistency) error {
 	return nil
 }
 
+// AppliedIndex returns a log index whose effects all later reads of this node will show.
+func (req *Request) AppliedIndex() uint64 { return req.service.Backend.Index() }
+
 // CatchUp waits until this node has applied a command, since the leader may have
 // answered earlier. The command has taken effect, so a node that cannot catch up
 // answers from the state that it has, never with an error.

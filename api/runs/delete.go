@@ -19,6 +19,7 @@ var finishedRuns = []workflow.RunState{workflow.Success, workflow.Failed, workfl
 
 // deleteRun deletes a finished run with its tasks.
 func (h *Handlers) deleteRun(req *endpoint.Request) error {
+	readAfter := req.AppliedIndex()
 	v, ok, err := h.backend.Run(req.Namespace, req.ID)
 	if err != nil {
 		return err
@@ -40,7 +41,7 @@ func (h *Handlers) deleteRun(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	return tasks.DeleteOne(req, "run", req.ID, append(started, deleteRuns(req.Namespace, &v)...)...)
+	return tasks.DeleteOne(req, "run", req.ID, readAfter, append(started, deleteRuns(req.Namespace, &v)...)...)
 }
 
 // needed reports whether a task, its run, or one of the tasks and runs that
@@ -71,9 +72,9 @@ func (h *Handlers) needed(namespace string, task queue.ID) (bool, error) {
 }
 
 // deleteRuns returns the commands that delete a run. A large run needs several.
-func deleteRuns(namespace string, v *workflow.View) []command.Command {
-	r := command.FinishedRun{ID: v.ID, Tasks: v.Tasks, Workflow: v.Workflow != "" || v.Kind == command.KindItems}
-	var cmds []command.Command
+func deleteRuns(namespace string, v *workflow.View) []*command.DeleteFinished {
+	r := command.FinishedRun{ID: v.ID, Tasks: v.Tasks, Workflow: v.Workflow != "" || v.Kind == command.KindItems, Charge: v.Charge}
+	var cmds []*command.DeleteFinished
 	for ; r.Step < r.Steps(); r.Step++ {
 		cmds = append(cmds, &command.DeleteFinished{Namespace: namespace, Runs: []command.FinishedRun{r}})
 	}
@@ -106,7 +107,7 @@ func (h *Handlers) deleteRunsFound(req *endpoint.Request) error {
 		}
 		f.States = append(f.States, state)
 	}
-	return tasks.DeleteFound(req, ask.Limit, func(ctx context.Context, remaining int, end time.Time) (cmds []command.Command, more bool, err error) {
+	return tasks.DeleteFound(req, ask.Limit, func(ctx context.Context, remaining int, end time.Time) (cmds []*command.DeleteFinished, more bool, err error) {
 		f.Limit = min(remaining, runsAtOnce)
 		items, next, err := h.backend.Runs(ctx, f)
 		if err != nil {
@@ -121,7 +122,8 @@ func (h *Handlers) deleteRunsFound(req *endpoint.Request) error {
 // deletePage returns the commands that delete the runs of a page. When the time
 // is over, it leaves out the remaining runs, and all is false. The first page
 // of a request always contains at least one run.
-func (h *Handlers) deletePage(ctx context.Context, items []workflow.View, started, first bool, end time.Time) (cmds []command.Command, all bool, err error) {
+func (h *Handlers) deletePage(ctx context.Context, items []workflow.View, started, first bool,
+	end time.Time) (cmds []*command.DeleteFinished, all bool, err error) {
 	for i := range items {
 		some, err := h.deleteWhole(ctx, &items[i], started, end)
 		if err != nil {
@@ -141,7 +143,7 @@ const runsAtOnce = 100
 // deleteWhole returns the commands that delete a run. It returns none if
 // something still needs the run. started adds the commands for the runs that
 // the tasks of this run have started.
-func (h *Handlers) deleteWhole(ctx context.Context, v *workflow.View, started bool, end time.Time) (cmds []command.Command, err error) {
+func (h *Handlers) deleteWhole(ctx context.Context, v *workflow.View, started bool, end time.Time) (cmds []*command.DeleteFinished, err error) {
 	if needed, err := h.needed(v.Namespace, v.Parent); err != nil || needed {
 		return nil, err
 	}
@@ -156,7 +158,7 @@ func (h *Handlers) deleteWhole(ctx context.Context, v *workflow.View, started bo
 // startedBy returns the commands that delete the runs which the tasks of a run
 // have started, at any depth. If the time is over before all are found, the
 // others remain until they expire.
-func (h *Handlers) startedBy(ctx context.Context, v *workflow.View, end time.Time) (cmds []command.Command, err error) {
+func (h *Handlers) startedBy(ctx context.Context, v *workflow.View, end time.Time) (cmds []*command.DeleteFinished, err error) {
 	f := workflow.Filter{Namespace: v.Namespace, Since: v.CreatedAt, Until: v.FinishedAt + 1, States: finishedRuns, Limit: runsAtOnce}
 	for time.Now().Before(end) {
 		items, next, err := h.backend.Runs(ctx, f)

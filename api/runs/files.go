@@ -19,6 +19,11 @@ func (h *Handlers) files(req *endpoint.Request) ([]sharedfiles.File, error) {
 	if _, ok, err := h.backend.Run(req.Namespace, req.ID); err != nil || !ok {
 		return nil, cmp.Or(err, noRun(req.Namespace, req.ID))
 	}
+	release, err := h.fileReads.Take(req.Context, req.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	var list sharedfiles.Listing
 	shared := h.backend.SharedFiles(req.ID)
 	for _, f := range shared.Inputs {

@@ -10,6 +10,7 @@ import (
 	"github.com/windrow-dev/windrow/api/tasks"
 	"github.com/windrow-dev/windrow/cluster/retry"
 	"github.com/windrow-dev/windrow/cluster/submit"
+	"github.com/windrow-dev/windrow/internal/turns"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
 )
@@ -69,10 +70,11 @@ type Handlers struct {
 	tasks     *tasks.Handlers
 	retrier   *retry.Retrier
 	log       *slog.Logger
-	maxCanvas int64 // in bytes
+	maxCanvas int64        // in bytes
+	fileReads *turns.Table // a list of a run's files reads all their layers, so each namespace makes one at a time
 }
 
 // New returns the handlers of a node. maxCanvas is the limit of a canvas, in bytes.
 func New(backend Backend, submitter *submit.Submitter, t *tasks.Handlers, log *slog.Logger, maxCanvas int64) *Handlers {
-	return &Handlers{backend, submitter, t, retry.New(backend, submitter, t.Resubmitter), log, maxCanvas}
+	return &Handlers{backend, submitter, t, retry.New(backend, submitter, t.Resubmitter), log, maxCanvas, turns.New(1)}
 }

@@ -18,6 +18,7 @@ var finishedStates = []queue.State{queue.Success, queue.Failure, queue.Revoked, 
 
 // deleteTask deletes a finished task.
 func (h *Handlers) deleteTask(req *endpoint.Request) error {
+	readAfter := req.AppliedIndex()
 	v, ok, err := h.backend.TaskState(req.Namespace, req.ID)
 	switch {
 	case err != nil:
@@ -27,16 +28,17 @@ func (h *Handlers) deleteTask(req *endpoint.Request) error {
 	case !v.Run.IsZero():
 		return refusal.New(wire.CodeConflict, "task %s belongs to run %s: delete the run", req.ID, v.Run)
 	}
-	return DeleteOne(req, "task", req.ID, &command.DeleteFinished{Namespace: req.Namespace, Tasks: []command.FinishedTask{finishedTask(&v)}})
+	return DeleteOne(req, "task", req.ID, readAfter, &command.DeleteFinished{Namespace: req.Namespace, Tasks: []command.FinishedTask{finishedTask(&v)}})
 }
 
 func finishedTask(v *queue.View) command.FinishedTask {
-	return command.FinishedTask{ID: v.ID, Attempts: v.Attempt + 1}
+	return command.FinishedTask{ID: v.ID, Attempts: v.Attempt + 1, Charge: v.Charge}
 }
 
-// DeleteOne proposes the commands that delete a finished task or run, and responds.
-func DeleteOne(req *endpoint.Request, what string, id queue.ID, cmds ...command.Command) error {
+// DeleteOne proposes the commands that delete a finished task or run, and responds. See command.DeleteFinished for readAfter.
+func DeleteOne(req *endpoint.Request, what string, id queue.ID, readAfter uint64, cmds ...*command.DeleteFinished) error {
 	for _, cmd := range cmds {
+		cmd.ReadAfter = readAfter
 		r, index, err := req.Propose(cmd)
 		if err != nil {
 			return err
@@ -59,7 +61,7 @@ func (h *Handlers) deleteTasks(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	return DeleteFound(req, ask.Limit, func(ctx context.Context, remaining int, _ time.Time) (cmds []command.Command, more bool, err error) {
+	return DeleteFound(req, ask.Limit, func(ctx context.Context, remaining int, _ time.Time) (cmds []*command.DeleteFinished, more bool, err error) {
 		f.Limit = min(remaining, command.MaxSubmit)
 		page, err := h.backend.Tasks(ctx, f)
 		if err != nil {
@@ -129,23 +131,24 @@ const DeleteWithin = 5 * time.Second
 // DeleteFound proposes the commands of each page until the limit is reached. It
 // counts each task, and each run at its first step.
 func DeleteFound(req *endpoint.Request, limit int,
-	page func(ctx context.Context, remaining int, end time.Time) (cmds []command.Command, more bool, err error)) error {
+	page func(ctx context.Context, remaining int, end time.Time) (cmds []*command.DeleteFinished, more bool, err error)) error {
 	var out wire.Deleted
 	var last uint64
 	for end := time.Now().Add(DeleteWithin); ; {
+		readAfter := req.AppliedIndex()
 		cmds, more, err := page(req.Context, limit-out.Deleted, end)
 		if err != nil {
 			return err
 		}
 		for _, cmd := range cmds {
+			cmd.ReadAfter = readAfter
 			r, index, err := req.Propose(cmd)
 			if err != nil {
 				return err
 			}
 			last = index
-			d := cmd.(*command.DeleteFinished) //nolint:forcetypeassert // both pages make these
-			if len(d.Runs) == 0 || d.Runs[0].Step == 0 {
-				out.Deleted += len(d.Tasks) + len(d.Runs) - len(r.Refused)
+			if len(cmd.Runs) == 0 || cmd.Runs[0].Step == 0 {
+				out.Deleted += len(cmd.Tasks) + len(cmd.Runs) - len(r.Refused)
 			}
 		}
 		out.More = more

@@ -136,6 +136,7 @@ type DeleteFinished struct {
 	Namespace string
 	Tasks     []FinishedTask
 	Runs      []FinishedRun
+	ReadAfter uint64 // a log index that the proposer had applied before it read their charges
 }
 
 // FinishedTask identifies a task that belongs to no run. Attempts is the number
@@ -143,6 +144,7 @@ type DeleteFinished struct {
 type FinishedTask struct {
 	ID       queue.ID
 	Attempts uint32
+	Charge   queue.Charge
 }
 
 // FinishedRun identifies one step of deleting a run. Each step releases the
@@ -153,6 +155,7 @@ type FinishedRun struct {
 	Tasks    uint32
 	Step     uint32
 	Workflow bool // it is a workflow run, which can be reopened, or has the items of one
+	Charge   queue.Charge
 }
 
 // DeleteStep is the number of a run's tasks that one command handles.

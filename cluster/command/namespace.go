@@ -9,7 +9,7 @@ type Quota uint8
 const (
 	QuotaTasks           Quota = iota // unfinished tasks, and all tasks of unfinished runs
 	QuotaRunning                      // concurrent attempts
-	QuotaBytes                        // size of the arguments and graphs of unfinished tasks and runs, and of all blobs
+	QuotaBytes                        // size of the records of tasks and runs, finished or not, and of all blobs
 	QuotaSchedules                    // schedules
 	QuotaKeys                         // known idempotency keys
 	QuotaThrottleKeys                 // known throttle keys
@@ -96,3 +96,7 @@ type NamespaceView struct {
 	Used        Limits // 0 for descendants, which are counted for each task and run separately
 	Access
 }
+
+// HardLimit returns the bytes at which even running tasks can store no more values, for a limit of QuotaBytes. The quota
+// itself stops only new work, so that accepted tasks can finish.
+func HardLimit(quota int64) int64 { return 2 * min(quota, 1<<62-1) }

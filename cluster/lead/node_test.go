@@ -141,6 +141,9 @@ func TestMap_waitsForTheQuota(t *testing.T) {
 			for i := range later.List {
 				f.do(&command.Revoke{Namespace: "default", ID: later.List[i].ID})
 			}
+			if quota == command.QuotaBytes { // revoked tasks keep their arguments
+				f.do(&command.DeleteDocument{Kind: command.KindNamespace, Name: "default"})
+			}
 			if state, nodes := f.await(run); state != workflow.Success {
 				t.Errorf("%s %.200s", state, nodes)
 			}

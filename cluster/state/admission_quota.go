@@ -20,6 +20,17 @@ func (ad *admission) admitBlob(namespace string) *command.Result {
 	return ad.checkQuotas(namespace, ad.used(namespace), quotaShare{bytes: 1}, ad.reservedForOthers(namespace, nil))
 }
 
+// admitValue returns the error of accepted work that cannot store a value, because its namespace has reached the hard limit.
+// Small values always fit, so that most tasks can still finish.
+func (ad *admission) admitValue(namespace string, bytes int) *queue.Error {
+	if bytes <= inlineResult || !ad.quotas.Exhausted(namespace) {
+		return nil
+	}
+	e := queue.NewError(string(command.CodeQuota), "quota_exhausted", namespace, ad.quotas.Of(namespace).Limits.Of(command.QuotaBytes))
+	e.Retry = new(false)
+	return e
+}
+
 // admitWork refuses new work if the namespace or a module is stopped, or if it
 // exceeds the namespace's quotas.
 func (ad *admission) admitWork(namespace string, calls *command.Calls, runs []command.NewRun) *command.Result {

@@ -53,6 +53,10 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	if !o.OK && o.Error == nil {
 		o.Error = &queue.Error{Type: queue.ErrCrashed}
 	}
+	if !o.OK && as.quotas.Exhausted(t.spec.Namespace) {
+		o.Error.Message, o.Error.Trace = queue.ClipText(o.Error.Message, queue.MaxFailureText), ""
+		o.Artifacts.DropStdout()
+	}
 	end := as.describeEnd(t, r)
 	verdict := end.Verdict()
 	as.sessions.unassign(t)
@@ -63,7 +67,7 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 	if verdict == queue.ActionRedeliver {
 		loss := as.sessions.describeLoss(t, worker, true, o)
 		if end.Revoked || !t.mayRepeat(loss, o.Error) { // no other attempt will take its number
-			as.saveAttempt(t.id, t.ended()+1, worker, o)
+			as.saveAttempt(t, worker, o)
 			as.attachBlobs(t, r.Blobs)
 			as.children.start(t, r, false)
 		}
@@ -81,9 +85,7 @@ func (as *attempts) applyOutcome(t *task, r *command.TaskResult) {
 		t.flags &^= flagTerminate
 	}
 	as.tasks.noteInterruption(t, o)
-	if !o.OK || o.LogLen > 0 || len(o.Progress) > 0 {
-		as.saveAttempt(t.id, t.ended()+1, worker, o)
-	}
+	as.saveAttempt(t, worker, o)
 	as.attachBlobs(t, r.Blobs)
 
 	// Only trying shows whether the requests fit, so a rejection revises the verdict.
@@ -195,6 +197,10 @@ type attemptChanges struct {
 
 // planChanges checks the deferral, the record and the changes of a successful attempt.
 func (as *attempts) planChanges(t *task, o *queue.Outcome) (changes attemptChanges, rejection *queue.Error) {
+	if e := as.admission.admitValue(t.spec.Namespace, valueBytes(t.spec, o)); e != nil {
+		o.Artifacts.DropStdout()
+		return changes, e
+	}
 	if o.Defer != nil {
 		if e := as.taskTable.tooMany(o.Defer); e != nil {
 			return changes, e
@@ -221,6 +227,17 @@ func (as *attempts) planChanges(t *task, o *queue.Outcome) (changes attemptChang
 	return changes, nil
 }
 
+// valueBytes returns the size of the values that a successful attempt stores in records.
+func valueBytes(s *spec, o *queue.Outcome) int {
+	switch {
+	case o.Defer != nil:
+		return len(o.Defer.State)
+	case s.IgnoreResult:
+		return 0
+	}
+	return len(o.Result) + len(o.Artifacts.StdoutData)
+}
+
 // failedRequest returns the outcome of an attempt whose request (child runs, a deferral or
 // changes of the state) was refused.
 func failedRequest(o *queue.Outcome, e *queue.Error) queue.Outcome {
@@ -229,13 +246,18 @@ func failedRequest(o *queue.Outcome, e *queue.Error) queue.Outcome {
 	return failed
 }
 
-func (as *attempts) saveAttempt(id queue.ID, number uint32, worker string, o *queue.Outcome) {
+// saveAttempt stores the attempt that has just ended, if it has anything to show and there is room. It deletes the oldest one.
+func (as *attempts) saveAttempt(t *task, worker string, o *queue.Outcome) {
+	number := t.ended() + 1
+	if number > queue.MaxAttempts {
+		as.entry.Delete(keys.Attempt(t.id, number-queue.MaxAttempts))
+	}
+	if o.OK && o.LogLen == 0 && len(o.Progress) == 0 || as.quotas.Exhausted(t.spec.Namespace) {
+		return
+	}
 	a := queue.Attempt{Number: number, Worker: worker, StartedAt: o.Started, FinishedAt: o.Finished,
 		Error: o.Error, Usage: o.Usage, LogLen: o.LogLen, LogTail: o.Log, LogBlob: o.LogBlob, Progress: o.Progress}
-	as.entry.Put(keys.Attempt(id, number), codec.Encode(&a))
-	if a.Number > queue.MaxAttempts {
-		as.entry.Delete(keys.Attempt(id, number-queue.MaxAttempts))
-	}
+	as.putAttempt(t, number, codec.Encode(&a))
 }
 
 // changeState changes the key-value state. Only the current attempt of a task may do
@@ -292,11 +314,11 @@ func (as *attempts) saveTaskCheckpoint(c *command.SaveTaskCheckpoint) command.Re
 			as.tasks.dropTaskCheckpoint(t)
 			return command.Result{}
 		}
-		as.entry.Put(keys.TaskCheckpoint(t.ref().call), c.Value)
-		if t.flags&flagTaskCheckpoint == 0 {
-			t.flags |= flagTaskCheckpoint
-			as.dirty.task(t)
+		if e := as.admission.admitValue(t.spec.Namespace, len(c.Value)); e != nil {
+			return *command.RefuseFor(command.CodeQuota, e.Reason)
 		}
+		as.putCounted(t, &t.sizes().Checkpoint, keys.TaskCheckpoint(t.ref().call), c.Value)
+		t.flags |= flagTaskCheckpoint
 		return command.Result{}
 	})
 }

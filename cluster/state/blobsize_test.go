@@ -34,7 +34,7 @@ func TestQuotas_blobs(t *testing.T) {
 		t.Helper()
 		for range 2 { // the second time after a restart
 			for namespace, want := range map[string]int64{"default": own, "other": other} {
-				if got := r.m.Namespace(namespace).Used[command.QuotaBytes]; got != want {
+				if got := r.m.Namespace(namespace).Used[command.QuotaBytes] - r.m.quotas.Of(namespace).ExpiringBytes; got != want {
 					t.Errorf("%s: namespace %s uses %d bytes, not %d", when, namespace, got, want)
 				}
 			}

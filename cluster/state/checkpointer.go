@@ -78,6 +78,7 @@ func (cp *checkpointer) writeChanges() {
 		cp.entry.Put(p.key(), p.record())
 	}
 	clear(d.pasts)
+	cp.expiring.WriteChanges()
 	cp.hooks.WriteChanges()
 	cp.stats.WriteChanges()
 	if d.machine {
@@ -169,6 +170,7 @@ func (cp *checkpointer) liveRecord(t *task) []byte {
 	}
 	if x := t.extra; x != nil {
 		r.Worker, live.Blobs, live.Since = x.worker, x.blobs, x.since
+		live.Sizes = x.sizes
 		live.CallBlobs = x.callBlobs
 		live.Deferral = x.deferral.record()
 		live.Decision = x.decision.record()

@@ -57,7 +57,9 @@ func (rt *runTable) needsResultDecision(t taskRef) bool {
 // finish it.
 func (ds *decisions) decideNode(t *task, c *command.Decide) command.Result {
 	ds.entry.Spend()
-	switch {
+	switch noRoom := ds.admission.admitValue(t.spec.Namespace, decidedBytes(c)); {
+	case noRoom != nil:
+		ds.tasks.endNode(t, &queue.Outcome{Error: noRoom}, "")
 	case c.Suspend != nil:
 		waits, refused := ds.awaitQuota(t, c.Suspend)
 		if !waits && refused == nil {
@@ -77,13 +79,24 @@ func (ds *decisions) decideNode(t *task, c *command.Decide) command.Result {
 	return command.Result{}
 }
 
+// decidedBytes returns the size of the value that a decision stores.
+func decidedBytes(c *command.Decide) int {
+	switch {
+	case c.Suspend != nil:
+		return len(c.Suspend.DecisionState)
+	case c.StartTask != nil:
+		return len(c.StartTask.Payload)
+	}
+	return len(c.Outcome.Result)
+}
+
 // beginNode starts a node's task, with the arguments that the leader has
 // computed, if any.
 func (ds *decisions) beginNode(t *task, b *command.StartTask) {
 	ds.queues.releaseQuota(t)
 	delete(ds.taskTable.deciding, t.id)
 	if b.Payload != nil {
-		ds.entry.Put(keys.Input(t.id), b.Payload)
+		ds.putCounted(t, &t.sizes().Input, keys.Input(t.id), b.Payload)
 		if len(t.extra.blobs) == 0 { // otherwise, a sensor starts again
 			t.extra.callBlobs = uint32(len(b.Blobs))
 		}
@@ -138,7 +151,7 @@ func (ds *decisions) suspendNode(t *task, h *command.Suspend) *command.Result {
 			ds.tasks.extendRunTTL(r, decideTime)
 		}
 	}
-	ds.entry.Put(keys.DecisionState(t.id), codec.Encode(&resumeRecord{State: h.DecisionState, Wait: append(made, h.Wait...)}))
+	ds.putCounted(t, &t.sizes().Decision, keys.DecisionState(t.id), codec.Encode(&resumeRecord{State: h.DecisionState, Wait: append(made, h.Wait...)}))
 	x.decision.onTimeout, x.decision.open, x.decision.signal = cloneOutcome(h.OnTimeout), h.Open, h.Signal
 	if x.decision.waitsForPerson() {
 		x.decision.request = command.RequestDigest(h.DecisionState)

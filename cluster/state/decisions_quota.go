@@ -158,7 +158,8 @@ func (ds *decisions) isDeadlocked(namespace string, need quotaShare) bool {
 	if s.Live != s.Blocked || ds.work.pending() || len(ds.runTable.due) > 0 || slices.ContainsFunc(ds.runTable.pastsToCheck.Items(), ds.runTable.releasesHeld) {
 		return false
 	}
-	return s.Expiring == 0 || ds.admission.missingQuota(namespace, need) != command.QuotaBytes
+	fitsLater := ds.quotas.Admit(namespace, command.QuotaBytes, s.Bytes-s.ExpiringBytes+s.ReservedBytes, need.bytes) == nil
+	return s.Expiring == 0 && !fitsLater || ds.admission.missingQuota(namespace, need) != command.QuotaBytes
 }
 
 // blocks reports whether a task can only continue after others of its namespace:

@@ -154,7 +154,9 @@ func (dc *documents) retirePlan(d *command.Document) {
 	dc.countNodes(d.Namespace, p, -1)
 	dc.entry.Charge(p.size())
 	dc.blobs.Unref(p.namespace, p.blobs)
-	dc.entry.ExpireRun(dc.entry.After(entry.AddTime(d.Workflow.TTL, planGrace)), p.id, 0)
+	removed := dc.entry.After(entry.AddTime(d.Workflow.TTL, planGrace))
+	dc.entry.ExpireRun(removed, p.id, 0)
+	dc.expiring.Add(d.Namespace, queue.Charge{Bytes: p.bytes, Until: dc.expiring.Until(removed)})
 }
 
 // admitWorkflowNodes refuses a workflow if those of its namespace would have more

@@ -268,7 +268,9 @@ func (w *goldenWriter) blobs() {
 		&command.AppendAudit{Entries: [][]byte{[]byte("{}"), []byte("{}")}})
 	w.attempt(w.calls(1)) // above the quota
 	w.do(&command.Revoke{Namespace: storySpace, ID: c.Calls.List[0].ID})
-	w.do(&command.DeleteFinished{Namespace: storySpace, Tasks: []command.FinishedTask{{ID: c.Calls.List[0].ID, Attempts: 1}}})
+	charge := queue.Charge{Bytes: 100, Until: 1 << 62}
+	w.do(&command.DeleteFinished{Namespace: storySpace, ReadAfter: 1, Tasks: []command.FinishedTask{{ID: c.Calls.List[0].ID, Attempts: 1, Charge: charge}},
+		Runs: []command.FinishedRun{{ID: runNo(250), Charge: charge}}})
 	w.submit()
 	w.do(&command.DeleteDocument{Kind: command.KindNamespace, Name: storySpace})
 }

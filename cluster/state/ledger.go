@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/expiring"
 	"github.com/windrow-dev/windrow/cluster/state/idempotency"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
 	"github.com/windrow-dev/windrow/cluster/state/outbox"
@@ -37,29 +38,31 @@ type ledger struct {
 	work    work
 	hasWork bool // the last entry used up its budget
 
-	catalog *catalog.Catalog
-	quotas  *quota.Table
-	blobs   blobref.Table
-	hooks   outbox.Outboxes
-	idem    idempotency.Keys
-	stats   stats.Periods
+	catalog  *catalog.Catalog
+	quotas   *quota.Table
+	blobs    blobref.Table
+	expiring expiring.Table
+	hooks    outbox.Outboxes
+	idem     idempotency.Keys
+	stats    stats.Periods
 }
 
 // init empties the ledger in place, because its tables point to its entry.
 func (lg *ledger) init(e entry.Entry, max limits) {
 	quotas := quota.NewTable()
 	*lg = ledger{
-		max:     max,
-		version: OldestVersion,
-		entry:   e,
-		dirty:   newDirty(),
-		timers:  newTimers(),
-		catalog: catalog.New(),
-		quotas:  quotas,
-		blobs:   blobref.New(&lg.entry, quotas),
-		hooks:   outbox.New(&lg.entry, lg.nextJob, func(h *outbox.Hook) { lg.work.add(hookJob{h}) }),
-		idem:    idempotency.New(&lg.entry, quotas),
-		stats:   stats.New(&lg.entry),
+		max:      max,
+		version:  OldestVersion,
+		entry:    e,
+		dirty:    newDirty(),
+		timers:   newTimers(),
+		catalog:  catalog.New(),
+		quotas:   quotas,
+		blobs:    blobref.New(&lg.entry, quotas),
+		expiring: expiring.New(&lg.entry, quotas),
+		hooks:    outbox.New(&lg.entry, lg.nextJob, func(h *outbox.Hook) { lg.work.add(hookJob{h}) }),
+		idem:     idempotency.New(&lg.entry, quotas),
+		stats:    stats.New(&lg.entry),
 	}
 }
 
@@ -255,10 +258,10 @@ func (lg *ledger) countEnd(s *spec, state queue.State) {
 }
 
 // recordFailure writes the record of a task that has failed. removed is the time at which the
-// task is deleted, or 0 if that happens together with its run.
-func (lg *ledger) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, removed int64) {
+// task is deleted, or 0 if that happens together with its run. It returns the size of the record.
+func (lg *ledger) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, removed int64) int {
 	if e == nil {
-		return
+		return 0
 	}
 	record := failureRecord{
 		Namespace: s.Namespace, Module: s.Module, Task: s.Task, FullName: s.FullName, Queue: s.Queue,
@@ -267,10 +270,12 @@ func (lg *ledger) recordFailure(id queue.ID, s *queue.Spec, e *queue.Error, remo
 		Consequence: e.Type == queue.ErrDependency || e.Type == queue.ErrMarked,
 		Error:       *e.Clip(queue.MaxFailureText),
 	}
-	lg.entry.Put(keys.Failure(id), codec.Encode(&record))
+	encoded := codec.Encode(&record)
+	lg.entry.Put(keys.Failure(id), encoded)
 	if removed != 0 {
 		lg.entry.Expire(removed, keys.FailureMark(id), 0)
 	}
+	return len(encoded)
 }
 
 // recordRunTransition adds a run's transition to the effects. It uses the
@@ -293,12 +298,12 @@ func (lg *ledger) sizeTask(t *task, payload []byte) {
 
 // countTask adds a task to the usage (by = 1) or removes it (by = -1).
 func (lg *ledger) countTask(t *task, by int64) {
-	var more quota.Amounts
+	more := quota.Amounts{Bytes: by * t.storedBytes()}
 	if t.flags&flagDead == 0 {
 		more.Live = by
 	}
 	if t.flags&flagRun == 0 {
-		more.Tasks, more.Bytes = by, by*int64(t.size)
+		more.Tasks = by
 	}
 	lg.quotas.Add(t.spec.Namespace, more)
 }

@@ -22,6 +22,7 @@ func (ld *loader) loadRun(v []byte, scan Scan) (*run, error) {
 	}
 	r := record.restore()
 	r.stage = ld.taskTable.stages[record.Stage]
+	ld.quotas.Add(r.namespace, quota.Amounts{Bytes: r.stored})
 	for _, s := range r.early {
 		ld.quotas.Add(r.namespace, quota.Amounts{Bytes: s.size})
 	}

@@ -321,6 +321,16 @@ func (m *Machine) Due() (due int64, ok bool) {
 	return due, ok
 }
 
+// NextExpiry returns the time at which an entry would free the quota of expired records, in Unix nanoseconds, or 0 for never.
+func (m *Machine) NextExpiry() int64 {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	if m.stalled {
+		return 0
+	}
+	return m.expiring.Next()
+}
+
 // limits holds the limits of a machine that tests change, to reach them with little data. They
 // must be the same on all servers.
 type limits struct {
@@ -372,6 +382,7 @@ func (m *Machine) runTimers(skip *Isolation) {
 	}
 	m.failedCalls.sweep()
 	m.blobs.Sweep(m.runTable.holds)
+	m.expiring.Sweep()
 	m.queues.dropIdle()
 	m.idem.Sweep()
 	m.throttles.Sweep()

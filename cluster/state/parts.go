@@ -54,7 +54,7 @@ func (p *parts) init(e entry.Entry, max limits) {
 	lg := &p.ledger
 	lg.init(e, max)
 	p.taskTable = newTaskTable(&lg.entry, &lg.dirty)
-	p.runTable = newRunTable(&lg.entry, &lg.dirty)
+	p.runTable = newRunTable(&lg.entry, &lg.dirty, lg.quotas, &lg.expiring)
 	p.assets = asset.New(&lg.entry, lg.quotas)
 	p.audit = audit.New(&lg.entry)
 	p.keyValues = keyvalue.New(&lg.entry, lg.quotas)

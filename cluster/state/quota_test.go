@@ -98,7 +98,7 @@ func TestQuotas(t *testing.T) {
 	refuses(t, r.module("default", "second"), command.CodeQuota, command.QuotaModules)
 }
 
-// The size of waiting tasks is limited, and they free the space when they end.
+// The size of waiting tasks is limited, and they free the space when they are deleted.
 func TestQuotas_bytes(t *testing.T) {
 	r := newRig(t)
 	r.limits("default", map[command.Quota]int64{command.QuotaBytes: 1000})
@@ -108,6 +108,8 @@ func TestQuotas_bytes(t *testing.T) {
 	r.reload()
 	refuses(t, r.submit(2, large), command.CodeQuota, command.QuotaBytes)
 	r.do(&command.Revoke{Namespace: "default", ID: id(1)})
+	refuses(t, r.submit(2, large), command.CodeQuota, command.QuotaBytes)
+	r.delete(r.deletionOf(1))
 	if a := r.submit(2, large); a.Results[0].Code != command.OK {
 		t.Errorf("refused though there is room again: %+v", a.Results[0])
 	}

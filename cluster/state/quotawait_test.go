@@ -99,6 +99,7 @@ func TestQuotaWait_nodesWaitForBytes(t *testing.T) {
 			r.reload()
 			refuses(t, fill(4), command.CodeQuota, command.QuotaBytes)
 			r.do(&command.Revoke{Namespace: "default", ID: id(3)})
+			r.delete(r.deletionOf(3))
 			r.reload()
 			refuses(t, fill(4), command.CodeQuota, command.QuotaBytes)
 			if name == "large map" {

@@ -29,6 +29,7 @@ type runRecord struct {
 	EarlySignals                  []earlySignalRecord
 	Progress                      *progressRecord // nil while the run is staged or queued
 	Workflow                      *workflowRunRecord
+	Stored                        int64
 }
 
 type spanRecord struct{ At, End uint32 }
@@ -46,7 +47,7 @@ type progressRecord struct {
 func (r *run) record() []byte {
 	record := runRecord{
 		ID: r.id, Namespace: r.namespace, Kind: r.kind, Meta: r.meta,
-		TTL: r.ttl, Created: r.created, KeepUntil: r.keepUntil, Due: r.due,
+		TTL: r.ttl, Created: r.created, KeepUntil: r.keepUntil, Due: r.due, Stored: r.stored,
 		Order: r.order, Paused: r.paused, RetainedBlobs: uint32(r.retainedBlobs), Tied: r.tied,
 		Parent: r.parent, Root: r.root, Holder: r.holder, Lineage: r.lineage, Depth: r.depth, ParentFault: r.parentFault, OfFunction: r.ofFunction,
 		Revoking: spanRecord{r.revoking.at, r.revoking.end}, PassingNode: r.passing.node, PassingIndex: r.passing.index,
@@ -70,7 +71,7 @@ func (r *run) record() []byte {
 func (r *runRecord) restore() *run {
 	restored := &run{
 		id: r.ID, namespace: r.Namespace, kind: r.Kind, meta: slices.Clone(r.Meta),
-		ttl: r.TTL, created: r.Created, keepUntil: r.KeepUntil, due: r.Due,
+		ttl: r.TTL, created: r.Created, keepUntil: r.KeepUntil, due: r.Due, stored: r.Stored,
 		order: r.Order, paused: r.Paused, retainedBlobs: int(r.RetainedBlobs), tied: r.Tied,
 		parent: r.Parent, root: r.Root, holder: r.Holder, lineage: r.Lineage, depth: r.Depth, parentFault: r.ParentFault, ofFunction: r.OfFunction,
 		revoking: span{r.Revoking.At, r.Revoking.End}, passing: nodeTask{r.PassingNode, r.PassingIndex},
@@ -184,6 +185,8 @@ type heldRunRecord struct {
 	ID, Holder queue.ID
 	Due        int64
 	Tasks      uint32
+	Namespace  string
+	Charge     queue.Charge
 }
 
 type reopenedRecord struct{ Ended, Due int64 }

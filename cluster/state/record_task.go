@@ -40,6 +40,7 @@ type liveTaskRecord struct {
 	Continuation *continuationRecord
 	TakesOver    bool
 	Cancellation *cancellationRecord
+	Sizes        recordSizes
 }
 
 // encode leaves out values that have no meaning without their key. A restart does not
@@ -74,20 +75,30 @@ func (r *taskRecord) needsExtra() bool {
 	hasNames := r.Shadow != "" || r.Client != nil
 	hasLinks := len(r.Live.Blobs) > 0 || !r.Live.Stage.IsZero() || !r.RetryOf.IsZero() || !r.RetriedAs.IsZero()
 	hasRun := r.Error != nil || r.Worker != "" || r.Resumes > 0 || !r.BegunBy.IsZero() || r.Repeats != nil
-	return hasKeys || hasNames || hasLinks || hasRun || r.Live.Decision != nil
+	return hasKeys || hasNames || hasLinks || hasRun || r.Live.Decision != nil || r.Live.Sizes != recordSizes{}
+}
+
+// viewOf returns the view of a record with the given encoding. The stored charge lacks the size of the record itself,
+// which would otherwise have to be encoded twice.
+func (r *taskRecord) viewOf(encoded []byte) queue.View {
+	v := r.View
+	if v.Charge.Until != 0 {
+		v.Charge.Bytes += int64(len(encoded))
+	}
+	return v
 }
 
 // DecodeTask decodes a stored task, ended or not. The result is nil if it is
 // stored under a key of its own; otherwise it aliases b.
 func DecodeTask(b []byte) (queue.View, []byte, error) {
 	r, err := codec.Decode[taskRecord](b)
-	return r.View, r.Result, err
+	return r.viewOf(b), r.Result, err
 }
 
 // DecodeDetail works like DecodeTask, and also returns the artifacts.
 func DecodeDetail(b []byte) (queue.Detail, error) {
 	r, err := codec.Decode[taskRecord](b)
-	return queue.Detail{View: r.View, Result: r.Result, Artifacts: r.Artifacts}, err
+	return queue.Detail{View: r.viewOf(b), Result: r.Result, Artifacts: r.Artifacts}, err
 }
 
 // HasError reports whether a stored task has an error, without decoding it.

@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state/asset"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -57,6 +58,7 @@ type run struct {
 	root          queue.ID             // the task or run from which it descends, see family
 	tasks         int64                // number of tasks that it can create
 	bytes         int64                // size of its graph
+	stored        int64                // size of the records of its ended tasks, nodes and items
 	depth         uint32               // number of tasks above it that have started each other
 	plan          *plan                // the graph that it executes
 	progress      *workflow.Run        // nil until it starts
@@ -203,6 +205,7 @@ func (rs *runs) forgetRun(r *run) {
 	}
 	rs.runTable.leaveFamily(r)
 	rs.remeasureRun(r, 0, 0, 0)
+	rs.quotas.Add(r.namespace, quota.Amounts{Bytes: -r.stored})
 	delete(rs.runTable.byID, r.id)
 	rs.entry.Delete(keys.ByID(keys.KindRun, r.id))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/cluster/state/blobref"
 	"github.com/windrow-dev/windrow/cluster/state/keys"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/internal/codec"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/workflow"
@@ -54,17 +55,19 @@ func (rt *runTable) addItems(x *endedItems) {
 }
 
 // expireItems sets the expiry of the first run that a workflow run has kept.
-func (rt *runTable) expireItems(owner *run) {
+func (rs *runs) expireItems(owner *run) {
 	x := owner.items[0]
 	owner.items = owner.items[1:]
-	delete(rt.items, x.id)
-	rt.entry.Spend()
-	rt.entry.Delete(keys.ByID(keys.KindItems, x.id))
+	delete(rs.runTable.items, x.id)
+	rs.entry.Spend()
+	rs.entry.Delete(keys.ByID(keys.KindItems, x.id))
 	v, _ := DecodeRun(x.record) // the machine has encoded or loaded it
-	v.RemovedAt = owner.due
-	rt.entry.Put(keys.EndedRun(x.id), encodeEndedRun(&v))
-	rt.entry.Put(append(keys.ItemsOf(owner.id), x.id[:]...), []byte{1})
-	rt.entry.ExpireRun(owner.due, x.id, v.Tasks)
+	v.RemovedAt, v.Charge.Until = owner.due, rs.expiring.Until(owner.due)
+	rs.growRun(owner, -v.Charge.Bytes)
+	rs.expiring.Add(owner.namespace, v.Charge)
+	rs.entry.Put(keys.EndedRun(x.id), encodeEndedRun(&v))
+	rs.entry.Put(append(keys.ItemsOf(owner.id), x.id[:]...), []byte{1})
+	rs.entry.ExpireRun(owner.due, x.id, v.Tasks)
 }
 
 // reopenItems undoes expireItems for a reopened workflow run. It skips records that have changed since the proposer read them.
@@ -76,6 +79,8 @@ func (rs *runs) reopenItems(r *run, records [][]byte) {
 			rs.runTable.items[v.ID] != nil || rs.runTable.reopened[v.ID] != nil {
 			continue
 		}
+		rs.expiring.Remove(r.namespace, v.Charge)
+		rs.growRun(r, v.Charge.Bytes)
 		v.RemovedAt = workflow.WithParent
 		record = encodeEndedRun(&v)
 		rs.entry.Put(keys.EndedRun(v.ID), record)
@@ -113,13 +118,15 @@ type heldRun struct {
 	id, holder queue.ID
 	due        int64 // its ordinary expiry
 	tasks      uint32
+	namespace  string
+	charge     queue.Charge
 }
 
 // maxHeldRuns limits the runs that one task holds, because it may never ask for them. The oldest then expire as usual.
 const maxHeldRuns = 10_000
 
 // expireOrHold lets a run that has ended expire, unless its holder is unfinished or can be resumed.
-func (rs *runs) expireOrHold(r *run, tasks uint32) {
+func (rs *runs) expireOrHold(r *run, tasks uint32, charge queue.Charge) {
 	table, wanted := rs.runTable, false
 	var wait *lastWait
 	if c := rs.failedCalls.byCall[r.holder]; c != nil {
@@ -129,10 +136,12 @@ func (rs *runs) expireOrHold(r *run, tasks uint32) {
 	}
 	if !wanted || table.held[r.id] != nil {
 		rs.entry.ExpireRun(r.due, r.id, tasks)
+		rs.expiring.Add(r.namespace, charge)
 		return
 	}
-	table.addHeld(&heldRun{r.id, r.holder, r.due, tasks})
-	rs.entry.Put(keys.ByID(keys.KindHeldRun, r.id), codec.Encode(&heldRunRecord{ID: r.id, Holder: r.holder, Due: r.due, Tasks: tasks}))
+	table.addHeld(&heldRun{r.id, r.holder, r.due, tasks, r.namespace, charge})
+	record := heldRunRecord{ID: r.id, Holder: r.holder, Due: r.due, Tasks: tasks, Namespace: r.namespace, Charge: charge}
+	rs.entry.Put(keys.ByID(keys.KindHeldRun, r.id), codec.Encode(&record))
 	if list := table.heldBy[r.holder]; len(list) > maxHeldRuns {
 		oldest := slices.IndexFunc(list, func(h *heldRun) bool { return wait == nil || !slices.Contains(wait.runs, h.id) })
 		table.release(list[max(oldest, 0)])
@@ -145,6 +154,7 @@ func (rt *runTable) placeOfHeld(h *heldRun) int {
 }
 
 func (rt *runTable) addHeld(h *heldRun) {
+	rt.quotas.Add(h.namespace, quota.Amounts{Bytes: h.charge.Bytes})
 	rt.held[h.id], rt.heldBy[h.holder] = h, slices.Insert(rt.heldBy[h.holder], rt.placeOfHeld(h), h)
 }
 
@@ -158,6 +168,8 @@ func (rt *runTable) release(h *heldRun) {
 	delete(rt.held, h.id)
 	rt.entry.Delete(keys.ByID(keys.KindHeldRun, h.id))
 	rt.entry.ExpireRun(max(h.due, rt.entry.Now), h.id, h.tasks)
+	rt.quotas.Add(h.namespace, quota.Amounts{Bytes: -h.charge.Bytes})
+	rt.expiring.Add(h.namespace, h.charge)
 }
 
 func (rt *runTable) releaseAll(holder queue.ID) {
@@ -178,7 +190,7 @@ func (rt *runTable) loadHeldRun(_, value []byte) error {
 	if err != nil {
 		return err
 	}
-	rt.addHeld(&heldRun{record.ID, record.Holder, record.Due, record.Tasks})
+	rt.addHeld(&heldRun{record.ID, record.Holder, record.Due, record.Tasks, record.Namespace, record.Charge})
 	return nil
 }
 
@@ -188,13 +200,17 @@ func (rs *runs) deleteFinished(c *command.DeleteFinished) command.Result {
 	var out command.Result
 	for i := range c.Tasks {
 		rs.entry.Spend()
-		if !rs.deleteTask(c.Namespace, &c.Tasks[i]) {
+		if f := &c.Tasks[i]; rs.deleteTask(c.Namespace, f) {
+			rs.expiring.Refund(c.Namespace, f.ID, f.Charge, c.ReadAfter)
+		} else {
 			out.Refused = append(out.Refused, uint32(i))
 		}
 	}
 	for i := range c.Runs {
 		rs.entry.Spend()
-		if !rs.deleteRun(&c.Runs[i]) {
+		if f := &c.Runs[i]; rs.deleteRun(f) {
+			rs.expiring.Refund(c.Namespace, f.ID, f.Charge, c.ReadAfter)
+		} else {
 			out.Refused = append(out.Refused, uint32(len(c.Tasks)+i))
 		}
 	}

@@ -166,6 +166,7 @@ func (rs *runs) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.E
 	rs.runTable.notePast(r, s.Node, s.State)
 	if g.Kind(s.Node) != workflow.Task {
 		rs.entry.Put(keys.Node(r.id, s.Node), codec.Encode(&nodeRecord{State: s.State, Cause: s.Cause}))
+		rs.growRun(r, keyBytes)
 		return
 	}
 	of := r.specs[r.plan.calls[s.Node].spec]
@@ -185,9 +186,9 @@ func (rs *runs) nodeEndedWith(r *run, s workflow.Action, revoked func() *queue.E
 			counts.Count(history.Revoked)
 		}
 	}
-	rs.entry.Put(keys.Finished(v.ID), (&taskRecord{View: v}).encode())
+	rs.putFinished(r, &taskRecord{View: v}, 0)
 	if s.State == queue.Failure {
-		rs.recordFailure(v.ID, &v.Spec, v.Error, 0)
+		rs.growRun(r, int64(rs.recordFailure(v.ID, &v.Spec, v.Error, 0)))
 	}
 	mv := entry.Transition{ID: v.ID, Namespace: r.namespace, Queue: v.Spec.Queue, Task: of.Name(), To: s.State, InRun: true}
 	if v.Error != nil {
@@ -309,7 +310,7 @@ func (rs *runs) finish(r *run) bool {
 		rs.retainRunBlobs(r)
 	}
 	for len(r.holds) == 0 && len(r.items) > 0 && rs.entry.Budget > 0 {
-		rs.runTable.expireItems(r)
+		rs.expireItems(r)
 	}
 	if len(r.holds) > 0 || r.retainedBlobs < r.ownBlobs() || len(r.items) > 0 {
 		rs.yield(r)
@@ -347,12 +348,14 @@ func (rs *runs) endRun(r *run) {
 	if r.workflow != nil {
 		rs.workflows.workflowRunEnded(r, &v)
 	}
+	v.Charge = rs.chargeOfRun(r, &v)
 	record := encodeEndedRun(&v)
 	rs.entry.Put(keys.EndedRun(r.id), record)
 	if owner := rs.runTable.ownerOf(r); owner != nil && r.due == workflow.WithParent {
 		rs.runTable.keepItems(owner, r.id, record)
+		rs.growRun(owner, v.Charge.Bytes)
 	} else {
-		rs.expireOrHold(r, v.Tasks)
+		rs.expireOrHold(r, v.Tasks, v.Charge)
 	}
 	rs.admission.eachAlias(r, func(c *queue.ClientID, task queue.ID) { rs.admission.expireAlias(r.namespace, c, task, r.due) })
 	rs.recordRunTransition(r, state, failed)

@@ -180,7 +180,7 @@ func TestRecordKinds_areDocumented(t *testing.T) {
 		t.Fatalf("found %d kinds of records", len(kinds))
 	}
 	for _, k := range kinds {
-		if !regexp.MustCompile("(?m)^\\|[^|]*`" + k[2] + "`").MatchString(table) {
+		if !regexp.MustCompile("(?m)^\\|[^|]*`" + regexp.QuoteMeta(k[2]) + "`").MatchString(table) {
 			t.Errorf("%s is missing from the table of records: add its limit", k[1])
 		}
 	}

@@ -2,6 +2,8 @@ package state
 
 import (
 	"github.com/windrow-dev/windrow/cluster/state/entry"
+	"github.com/windrow-dev/windrow/cluster/state/expiring"
+	"github.com/windrow-dev/windrow/cluster/state/quota"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/heap"
 )
@@ -49,8 +51,10 @@ func newTaskTable(e *entry.Entry, d *dirty) taskTable {
 
 // runTable holds the unfinished runs, and what later runs need to know about ended ones.
 type runTable struct {
-	entry *entry.Entry
-	dirty *dirty
+	entry    *entry.Entry
+	dirty    *dirty
+	quotas   *quota.Table
+	expiring *expiring.Table
 
 	byID         map[queue.ID]*run
 	plans        map[queue.ID]*plan // of workflow versions
@@ -68,10 +72,12 @@ type runTable struct {
 	reopenDue    heap.Heap[*reopened]              // the same, ordered by expiry
 }
 
-func newRunTable(e *entry.Entry, d *dirty) runTable {
+func newRunTable(e *entry.Entry, d *dirty, q *quota.Table, x *expiring.Table) runTable {
 	return runTable{
 		entry:        e,
 		dirty:        d,
+		quotas:       q,
+		expiring:     x,
 		byID:         map[queue.ID]*run{},
 		plans:        map[queue.ID]*plan{},
 		queues:       map[runQueueName]*runQueue{},

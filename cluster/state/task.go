@@ -95,6 +95,7 @@ type extra struct {
 	blocked      bool             // see countBlocked
 	takesOver    bool             // see command.Call.Resume
 	repeats      *queue.Repeats
+	sizes        recordSizes
 }
 
 func (x *extra) repeatHistory() *queue.Repeats {
@@ -137,7 +138,7 @@ func (t *task) trim() {
 	x := t.extra
 	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil && x.cancellation == nil &&
 		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" &&
-		x.decision == nil && x.repeats == nil {
+		x.decision == nil && x.repeats == nil && x.sizes == (recordSizes{}) {
 		t.extra = nil
 	}
 }

@@ -206,7 +206,7 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 	ts.recordTransitionAt(t, state, o.Error, v.Attempt)
 	ts.countEnd(t.spec, state)
 	if state == queue.Failure {
-		ts.recordFailure(t.id, &t.spec.Spec, o.Error, v.RemovedAt)
+		ts.resize(t, &t.sizes().Failure, ts.recordFailure(t.id, &t.spec.Spec, o.Error, v.RemovedAt))
 	}
 	rec := taskRecord{View: v, Artifacts: o.Artifacts}
 	if t.spec.IgnoreResult || !o.OK && o.Artifacts.Stdout.NeedsResult() {
@@ -218,17 +218,13 @@ func (ts *tasks) end(t *task, state queue.State, o *queue.Outcome, worker string
 		if len(o.Result) <= inlineResult {
 			rec.Result = o.Result
 		} else {
-			ts.entry.Put(keys.Result(t.id), o.Result)
+			ts.putCounted(t, &t.sizes().Result, keys.Result(t.id), o.Result)
 		}
 	}
-	if t.extra.resumeCount() > 0 {
-		ts.entry.Delete(keys.Resume(t.id))
-	}
-	if t.flags&flagTaskCheckpoint != 0 {
-		ts.entry.Delete(keys.TaskCheckpoint(t.ref().call))
-	}
+	ts.dropResumeState(t)
+	ts.dropTaskCheckpoint(t)
 	ts.entry.Delete(keys.Live(t.id))
-	ts.entry.Put(keys.Finished(t.id), rec.encode())
+	ts.putFinished(r, &rec, t.storedBytes())
 	if r != nil { // a run's records expire together
 		ts.retainTaskBlobs(r, t)
 		ts.queues.unlinkTask(t)
@@ -267,8 +263,14 @@ func (ts *tasks) dropTaskCheckpoint(t *task) {
 		return
 	}
 	t.flags &^= flagTaskCheckpoint
-	ts.entry.Delete(keys.TaskCheckpoint(t.ref().call))
-	ts.dirty.task(t)
+	ts.deleteCounted(t, &t.sizes().Checkpoint, keys.TaskCheckpoint(t.ref().call))
+}
+
+// dropResumeState deletes what a deferred task has saved for its next attempt. That record does not expire with the task.
+func (ts *tasks) dropResumeState(t *task) {
+	if t.extra.resumeCount() > 0 {
+		ts.deleteCounted(t, &t.sizes().Resume, keys.Resume(t.id))
+	}
 }
 
 func revokedError() *queue.Error {

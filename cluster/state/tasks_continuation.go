@@ -188,9 +188,6 @@ func (ts *tasks) updateReplayLogs(t *task, o *queue.Outcome) {
 		return
 	}
 	f := t.ensureContinuation()
-	if n := t.ended() + 1; n > queue.MaxAttempts { // saveAttempt does so only if this attempt is stored
-		ts.entry.Delete(keys.Attempt(t.id, n-queue.MaxAttempts))
-	}
 	if w := f.wait; o.OK && w != nil { // the function has received the answer for good
 		f.consumeSignal(ts.ledger, t.ref())
 		for _, id := range w.runs {
@@ -234,6 +231,7 @@ func (ts *tasks) dropContinuation(t *task, end queue.State) {
 		delete(ts.taskTable.resumers, call)
 		ts.attachBlobs(t, f.failed.digests())
 		f.failed.uncount(ts.ledger, t.spec.Namespace)
+		ts.resize(t, &t.sizes().FailedLog, int(f.failed.size))
 		f.failed = storedReplayLog{}
 		if end == queue.Failure && ts.failedCalls.keep(t) {
 			return

@@ -19,6 +19,7 @@ func (ts *tasks) deadLetter(t *task, e *queue.Error) {
 	ts.taskTable.forgetUnique(t)
 	ts.dropContinuation(t, queue.Failure)
 	ts.dropTaskCheckpoint(t)
+	ts.dropResumeState(t)
 	ts.dropCancellation(t.extra)
 	lapses := ts.entry.After(ts.queues.deadTTL(t.list))
 	x := t.ensureExtra()
@@ -27,7 +28,7 @@ func (ts *tasks) deadLetter(t *task, e *queue.Error) {
 	if t.flags&flagRun != 0 {
 		removed = 0
 	}
-	ts.recordFailure(t.id, &t.spec.Spec, e, removed)
+	ts.resize(t, &x.sizes.Failure, ts.recordFailure(t.id, &t.spec.Spec, e, removed))
 	t.list.move(t, func() {
 		t.state = queue.Failure
 		t.flags |= flagDead
@@ -39,7 +40,7 @@ func (ts *tasks) deadLetter(t *task, e *queue.Error) {
 	ts.setTimer(t, lapses)
 	if r := ts.runTable.runOf(t.ref()); r != nil {
 		r.keepUntil = max(r.keepUntil, entry.AddTime(x.removedAt, deadGrace))
-		ts.dirty.run(r)
+		ts.passDeadLetterToRun(t, r)
 		ts.runs.runTaskEnded(r, t.id, queue.Failure)
 	}
 }
@@ -60,8 +61,7 @@ func (ts *tasks) expireDeadLetter(t *task, removed int64) {
 		return
 	}
 	v.RemovedAt = removed
-	r := taskRecord{View: v}
-	ts.entry.Put(keys.Finished(t.id), r.encode())
+	ts.putFinished(nil, &taskRecord{View: v}, t.storedBytes())
 	ts.entry.Expire(removed, t.id, t.ended()+1)
 	if v.Client != nil {
 		ts.admission.expireAlias(v.Spec.Namespace, v.Client, t.id, removed)

@@ -107,7 +107,7 @@ func (ts *tasks) deferTask(t *task, o *queue.Outcome, worker string, refusal *qu
 		return
 	}
 	d.until = ts.entry.After(ts.minPause(t.extra.deferrals(), true))
-	ts.entry.Put(keys.Resume(t.id), codec.Encode(&resumeRecord{State: o.Defer.State, Wait: o.Defer.Wait}))
+	ts.putCounted(t, &t.sizes().Resume, keys.Resume(t.id), codec.Encode(&resumeRecord{State: o.Defer.State, Wait: o.Defer.Wait}))
 	ts.countBlocked(t)
 	pause := ts.minPause(t.extra.deferrals(), false)
 	switch {
@@ -245,7 +245,7 @@ func (ts *tasks) requestDecision(t *task) {
 // requestResultDecision stores the result of a successful attempt and lets the
 // leader evaluate it.
 func (ts *tasks) requestResultDecision(t *task, o *queue.Outcome, worker string) {
-	ts.entry.Put(keys.Result(t.id), o.Result)
+	ts.putCounted(t, &t.sizes().Result, keys.Result(t.id), o.Result)
 	ts.requestDecision(t)
 	x := t.extra
 	x.worker, x.started = worker, o.Started
@@ -266,7 +266,7 @@ func (ts *tasks) endNode(t *task, o *queue.Outcome, worker string) {
 		o.Started = ran.Started
 		o.Finished = ran.Finished
 		worker = t.extra.worker
-		ts.entry.Delete(keys.Result(t.id))
+		ts.deleteCounted(t, &t.sizes().Result, keys.Result(t.id))
 	}
 	ts.end(t, outcomeState(o), o, worker)
 }

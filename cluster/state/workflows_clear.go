@@ -247,6 +247,8 @@ func (ws *workflows) reopen(c *command.ClearNodes) (*run, *command.Result) {
 	ws.runs.pin(r, specs)
 	ws.restoreEnded(r, c.Ended.Nodes)
 	ws.reholdAll(r)
+	ws.expiring.Remove(r.namespace, v.Charge)
+	ws.growRun(r, v.Charge.Bytes)
 	ws.runs.reopenItems(r, c.Ended.Items)
 	ws.entry.Delete(keys.EndedRun(r.id))
 	if v.Error != nil {

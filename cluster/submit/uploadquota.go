@@ -33,7 +33,7 @@ func (u *UploadQuota) CheckUpload(namespace string) error {
 		return nil
 	}
 	if u.ledger.isBelow(namespace, limit-used, time.Now(), u.countedIn(namespace)) {
-		if u.recent.total(namespace, time.Now()) >= hardLimit(limit) {
+		if u.recent.total(namespace, time.Now()) >= command.HardLimit(limit) {
 			return storedTooMuch(namespace, limit)
 		}
 		return nil
@@ -43,23 +43,20 @@ func (u *UploadQuota) CheckUpload(namespace string) error {
 		command.QuotaBytes, namespace, used, limit, namespace, command.QuotaBytes)
 }
 
-// hardLimit returns the bytes at which even running tasks can store nothing more. The quota itself stops only new work, so that
-// accepted tasks can finish. The limit applies to what a namespace refers to, and to what it has stored in the last hour.
-func hardLimit(quota int64) int64 { return 2 * min(quota, math.MaxInt64/2) }
-
 func storedTooMuch(namespace string, quota int64) error {
 	return refusal.New(wire.CodeQuota, "namespace %q would store more than twice its quota %s of %d, with the values of failed and deleted tasks, "+
 		"which stay for an hour: store less, or raise the quota with: windrow namespace set %[1]s --quota %[2]s=N", namespace, command.QuotaBytes, quota)
 }
 
 // Reserve counts a blob that a worker is about to store for an attempt, or refuses it. digest is empty if it is not known yet.
+// The hard limit applies to what a namespace refers to, and to what it has stored in the last hour.
 func (u *UploadQuota) Reserve(namespace, digest string, size int64) error {
 	v := u.quotas.Namespace(namespace)
 	quota := v.Limits.Of(command.QuotaBytes)
 	if quota == 0 || u.quotas.BlobCounted(namespace, digest) {
 		return nil
 	}
-	if limit := hardLimit(quota); size > limit-v.Used[command.QuotaBytes] || !u.recent.add(namespace, digest, size, limit, time.Now()) {
+	if limit := command.HardLimit(quota); size > limit-v.Used[command.QuotaBytes] || !u.recent.add(namespace, digest, size, limit, time.Now()) {
 		return storedTooMuch(namespace, quota)
 	}
 	return nil

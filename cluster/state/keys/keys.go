@@ -13,7 +13,7 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Kinds of records. A key consists of the letter of its kind and the rest.
+// Kinds of records. A key consists of the character of its kind and the rest.
 const (
 	KindMachine        = 'm' // time, version, counters
 	KindLive           = 's' // unfinished task by id
@@ -67,6 +67,8 @@ const (
 	KindSignal         = 'G' // value of a signal in an inbox, by task id and number
 	KindHeldRun        = 'U' // ended run whose result a task can still ask for, by run id
 	KindFailedCall     = 'T' // failed durable function that a person can resume, by the id of its call
+	KindExpiring       = '+' // bytes of finished tasks and runs, by their expiry and namespace
+	KindRefund         = '-' // deleted task or run whose bytes no longer count, by a number
 )
 
 // Prefix returns the common prefix of all keys of one kind.

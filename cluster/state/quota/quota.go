@@ -22,6 +22,7 @@ type Amounts struct {
 	Recorded                     int64 // unfinished tasks that continue from a record
 	Blocked                      int64 // unfinished tasks that wait for others
 	Expiring                     int64 // results with blobs whose expiry is known
+	ExpiringBytes                int64 // the part of Bytes in records whose expiry is known
 }
 
 // Usage holds the amounts and the settings of a namespace.
@@ -58,6 +59,7 @@ func (t *Table) Add(namespace string, by Amounts) {
 		u.Plans += by.Plans
 		u.Nodes += by.Nodes
 		u.Meta += by.Meta
+		u.ExpiringBytes += by.ExpiringBytes
 		u.Assets += by.Assets
 		u.GraphBytes, u.Recorded = u.GraphBytes+by.GraphBytes, u.Recorded+by.Recorded
 		u.Live, u.Blocked, u.Expiring = u.Live+by.Live, u.Blocked+by.Blocked, u.Expiring+by.Expiring
@@ -89,6 +91,13 @@ func (t *Table) Admit(namespace string, q command.Quota, used, more int64) *comm
 		return nil
 	}
 	return command.Refuse(command.CodeQuota, "quota_exceeded", q, namespace, used, limit, more)
+}
+
+// Exhausted reports whether a namespace has reached its command.HardLimit.
+func (t *Table) Exhausted(namespace string) bool {
+	u := t.Of(namespace)
+	limit := u.Limits.Of(command.QuotaBytes)
+	return limit != 0 && u.Bytes >= command.HardLimit(limit)
 }
 
 // AdmitDefinition is Admit for a version of a workflow or a module. Definitions are stored, too, so
