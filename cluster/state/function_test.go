@@ -115,7 +115,7 @@ func (w *goldenWriter) function() {
 		Workflow: &command.WorkflowOptions{Plan: w.id(), TTL: 1e12},
 		Graph:    &command.GraphPart{Specs: []queue.Spec{queue.DefaultSpec(storySpace, "mod", "main")}, Nodes: []command.GraphNode{step("a")}}})
 	id, a = run.Plus(1), w.do(&command.StartRun{Namespace: storySpace, Workflow: "durable", ID: run})
-	w.do(&command.SaveRecord{ID: id, Fence: a.Effects.Assigned[0].Fence, Record: record})
+	w.do(&command.SaveRecord{ID: id, Fence: a.Effects.Assigned[0].Fence, Record: record, Idem: &command.Idempotency{Route: "record", Key: "story"}})
 	end(queue.Outcome{Error: &queue.Error{Type: queue.ErrTrap}})
 	a = w.do(&command.ClearNodes{Namespace: storySpace, ID: run, Nodes: []uint32{0}, Ended: endedOf(w.sink, w.m, run), Resume: id})
 	id = a.Effects.Assigned[0].ID
