@@ -118,11 +118,11 @@ func (x *Exchange) Handle(ctx context.Context, op int32, arg []byte) (code int64
 	return x.writeLayer(ctx, arg)
 }
 
-// read returns the next piece of the stream. After Restart, the first call also drops what was written. A guest cannot
-// do that by itself, because the blobs stay on the disk.
+// read returns the next piece of the stream. The first call also drops the layer, which a guest needs after a wait
+// was refused. It drops outputs only after Restart, because their blobs stay on the disk.
 func (x *Exchange) read(ctx context.Context, first bool) (code int64, data []byte) {
 	if first {
-		if hasWritten := x.layer != nil || x.offered; !x.restarted.Swap(false) && hasWritten {
+		if !x.restarted.Swap(false) && x.offered {
 			x.fail(queue.ErrInvalidOutput, "the task reads its files again after it has begun to send them")
 			return abi.CodeMoment, []byte(x.failure.Message)
 		}
