@@ -58,7 +58,7 @@ func TestLibrary_refusesWhatAResetCouldNotUndo(t *testing.T) {
 		"another table":        handmade(nil, func(b *builder) { b.Tables = append(b.Tables, b.Tables[0]) }),
 		"leaves 1 blocks":      handmade([]byte{wasm.OpBr, 1}, nil),
 		"is outside its try":   handmade([]byte{wasm.OpCatchAll}, nil),
-		"uses threads":         replaced("\x41\x07\x1a", "\xfe\x03\x00"),
+		"uses threads":         replaced("\x41\x07\x1a", "\xfe\x04\x00"),
 		"does not start as a":  handmade(nil, func(b *builder) { b.global(wasm.FuncRef, []byte{wasm.OpRefNull, wasm.FuncRef}) }),
 		"unknown global env.x": handmade(nil, func(b *builder) { b.AddImport("env", "x", wasm.KindGlobal, b.global(wasm.I32, nil)) }),
 		"outside its part":     handmade(nil, func(b *builder) { b.data(0, []byte("an address of the runtime")) }),

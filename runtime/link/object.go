@@ -3,6 +3,7 @@ package link
 import (
 	"slices"
 
+	"github.com/windrow-dev/windrow/runtime/lower"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
@@ -39,11 +40,12 @@ var objectLimits = wasm.Limits{Params: 255, Results: 255, Locals: 50_000}
 
 // parse decodes and validates a module, and refuses declarations that cannot be linked.
 func parse(b []byte) *object {
-	m, err := wasm.Decode(b, wasm.Options{Dynamic: true, Limits: objectLimits})
+	m, err := wasm.Decode(b, wasm.Options{Extended: true, Limits: objectLimits})
 	if err != nil {
 		refuse("%v", err)
 	}
 	checkDeclarations(m)
+	lower.Declarations(m)
 	o := &object{Module: m, tags: make([]string, len(m.Tags)), weak: map[string]bool{}}
 	for _, f := range m.Functions {
 		o.functions = append(o.functions, function{FuncType: m.Types[f.Type], body: f.Body})

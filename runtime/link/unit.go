@@ -133,9 +133,9 @@ func (u *unit) studyFunction(index int, assigned map[uint32]address) {
 			f.calls = append(f.calls, in.Index)
 		case wasm.OpCallIndirect:
 			f.indirect = true
-		case wasm.OpTry:
+		case wasm.OpTry, wasm.OpTryTable:
 			f.catch = true
-		case wasm.OpThrow, wasm.OpRethrow:
+		case wasm.OpThrow, wasm.OpRethrow, wasm.OpThrowRef:
 			f.throw = true
 		case wasm.OpGlobalSet:
 			u.sets[in.Index]++

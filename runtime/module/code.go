@@ -60,7 +60,7 @@ func (s *codeStats) measure(index int) {
 	for in := range wasm.Instructions(code) {
 		s.cost.Instructions++
 		s.features.addInstruction(in)
-		if in.Op <= wasm.OpCallIndirect {
+		if in.Op <= wasm.OpCatchAll || in.Op == wasm.OpTryTable {
 			s.control(in)
 		} else {
 			s.operation(in)
@@ -98,14 +98,19 @@ func (s *codeStats) exceeded(lim *Limits) string {
 
 func (s *codeStats) control(in *wasm.Instruction) {
 	switch in.Op {
-	case wasm.OpUnreachable:
+	case wasm.OpUnreachable, wasm.OpThrow, wasm.OpRethrow, wasm.OpThrowRef:
 		s.flow.leave()
-	case wasm.OpBlock, wasm.OpLoop, wasm.OpIf:
+	case wasm.OpBlock, wasm.OpLoop, wasm.OpIf, wasm.OpTry:
 		s.open(in.Op, s.m.BlockType(in))
-	case wasm.OpElse:
+	case wasm.OpTryTable:
+		for _, c := range in.Catches {
+			s.branch(c.Label)
+		}
+		s.open(in.Op, s.m.BlockType(in))
+	case wasm.OpElse, wasm.OpCatch, wasm.OpCatchAll:
 		s.frame(0).op = wasm.OpElse
 		s.flow.orElse(s.frame(0))
-	case wasm.OpEnd:
+	case wasm.OpEnd, wasm.OpDelegate:
 		s.cost.Values += s.frame(0).ends
 		s.flow.close(s.frame(0))
 		s.frames = s.frames[:len(s.frames)-1]

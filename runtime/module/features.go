@@ -6,14 +6,16 @@ import (
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
-// features lists the parts of Wasm 2.0 beyond 1.0 that a module uses.
+// features lists the proposals beyond Wasm 1.0 that a module uses.
 type features struct {
 	simd, references, multiValue, bulkMemory, signExtension, saturating bool
+
+	extensions wasm.Extension
 }
 
 // declaredFeatures returns the features that a module uses outside its code.
 func declaredFeatures(m *wasm.Module) *features {
-	f := &features{references: len(m.Tables) > 0}
+	f := &features{references: len(m.Tables) > 0, extensions: m.Extensions}
 	for _, t := range m.Types {
 		f.multiValue = f.multiValue || len(t.Results) > 1
 		for _, value := range []byte(t.Params + t.Results) {
@@ -41,7 +43,7 @@ func (f *features) addInstruction(in *wasm.Instruction) {
 		f.addType(in.Type)
 	case op == wasm.OpSelectTyped:
 		f.references = true
-	case op < firstSignExtension:
+	case op < firstSignExtension, op.Spec().Extension != 0:
 	case op < wasm.OpRefNull:
 		f.signExtension = true
 	case op <= wasm.OpRefFunc:
@@ -61,7 +63,10 @@ func (f *features) names() []string {
 		used bool
 		name string
 	}{
+		{f.extensions&wasm.Atomics != 0, "atomics"},
 		{f.bulkMemory, "bulk-memory"},
+		{f.extensions&(wasm.Exceptions|wasm.ExceptionRefs) != 0, "exception-handling"},
+		{f.extensions&wasm.ExtendedConstants != 0, "extended-const"},
 		{f.multiValue, "multi-value"},
 		{f.saturating, "nontrapping-fptoint"},
 		{f.references, "reference-types"},

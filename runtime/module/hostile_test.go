@@ -198,7 +198,7 @@ func TestRead_allocatesLittleForHugeCounts(t *testing.T) {
 // TestRead_namesFunctionInError verifies that an error contains the name of the function,
 // although the names come after the code.
 func TestRead_namesFunctionInError(t *testing.T) {
-	g := withCode(0xfe, 0)
+	g := withCode(0xfe, 4)
 	g.custom = [][]byte{custom("name", []byte{1}, sized(list(join(u(0), text8("main.work")))))}
 	e := refusal(t, g.bytes(), wasm.CodeUnsupported, "main.work", "function 0", "threads")
 	if e.FunctionName != "main.work" || e.Section != "code" || !strings.Contains(e.Message, "wasm32-wasip1-threads") {

@@ -42,6 +42,11 @@ func (l Limits) Times(n int) Limits {
 	return l
 }
 
+// DecodeOptions returns the options with which uploaded code is decoded.
+func (l Limits) DecodeOptions() wasm.Options {
+	return wasm.Options{Extended: true, Limits: l.filled().Limits, LimitAdvice: limitAdvice}
+}
+
 func (l Limits) filled() Limits {
 	l.ModuleBytes = cmp.Or(l.ModuleBytes, 64<<20)
 	l.MemoryPages = cmp.Or(l.MemoryPages, 8192) // 512 MiB

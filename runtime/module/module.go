@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windrow-dev/windrow/runtime/lower"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
@@ -118,6 +119,7 @@ func read(b []byte, lim *Limits) (*Info, error) {
 	if err != nil {
 		return nil, err
 	}
+	lower.Constants(m)
 	if err := checkMemory(m, lim); err != nil {
 		return nil, err
 	}
@@ -154,7 +156,7 @@ func decode(b []byte, lim *Limits) (*wasm.Module, error) {
 	if err := sniff(b); err != nil {
 		return nil, err
 	}
-	m, err := wasm.Decode(b, wasm.Options{Limits: lim.Limits, LimitAdvice: limitAdvice})
+	m, err := wasm.Decode(b, lim.DecodeOptions())
 	// A module that was built for something else has many faults. Report the one that says best how to build it.
 	if e, ok := errors.AsType[*wasm.Error](err); ok && e.Section == "import" && e.Code == wasm.CodeUnsupported {
 		return nil, cmp.Or(checkHost(m), err)

@@ -3,10 +3,11 @@ package module
 import (
 	"strconv"
 
+	"github.com/windrow-dev/windrow/runtime/lower"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
-// Revision changes whenever Prepare or the packages wasm, link and unwind return something else for the same module.
+// Revision changes whenever Prepare or the packages wasm, lower, link and unwind return something else for the same module.
 // It belongs into the key of stored results, such as compiled code.
 const Revision = 4
 
@@ -33,16 +34,18 @@ func GlobalExport(i int) string { return reservedPrefix + "global " + strconv.It
 const StopExport = reservedPrefix + "stop"
 
 // Prepare returns a module in the form in which the host runs it:
+//   - It needs only Wasm 2.0 (see lower.Module).
 //   - Each mutable global of a number type is exported (see GlobalExport).
 //   - The guest can be stopped (see StopExport).
 //   - The start function is exported (see StartExport).
 //
 // It validates the module, but leaves the limits to Read.
 func Prepare(b []byte) (*wasm.Module, error) {
-	m, err := wasm.Decode(b, wasm.Options{})
+	m, err := wasm.Decode(b, wasm.Options{Extended: true})
 	if err != nil {
 		return nil, err
 	}
+	lower.Module(m)
 	exported := 0
 	for i, g := range m.Globals {
 		if g.Mutable && wasm.IsNumber(g.Type) {

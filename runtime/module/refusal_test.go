@@ -101,7 +101,7 @@ func TestRead_refusesOtherImports(t *testing.T) {
 	refused(t, with(nil, imp("env", "memory", 2, 3, 1, 1)), wasm.CodeUnsupported, "threads")
 	refused(t, with(nil, imp("env", "__linear_memory", 2, 0, 1)), CodeUnknownImport, "not linked")
 	refused(t, with(nil, imp("env", "__memory_base", 3, wasm.I32, 0)), CodeUnknownImport, "-shared")
-	refused(t, with(nil, imp("env", "tag", 4, 0, 0)), wasm.CodeUnsupported, "exception handling")
+	refused(t, with(nil, imp("env", "tag", 4, 0, 0)), CodeUnknownImport, "imports the tag")
 	refused(t, with(nil, imp("env", "x", 9)), wasm.CodeInvalid, "not a valid kind of import")
 	refused(t, with(nil, imp("env", "f", 0, 7)), wasm.CodeInvalid, "type 7 does not exist")
 	// A later import can identify the host better than the first unknown one.
@@ -140,7 +140,6 @@ func TestRead_checksEntryPoints(t *testing.T) {
 		{wasm.CodeInvalid, "function 7, which does not exist", exports(command(), exp("f", 0, 7))},
 		{wasm.CodeInvalid, "table 0, which does not exist", exports(command(), exp("t", 1, 0))},
 		{wasm.CodeInvalid, "not a valid kind of export", exports(command(), exp("t", 9, 0))},
-		{wasm.CodeUnsupported, "exception handling", exports(command(), exp("t", 4, 0))},
 		{wasm.CodeInvalid, "is not valid UTF-8", exports(command(), exp("\xff", 0, 0))},
 	} {
 		refused(t, c.b, c.code, c.says)
@@ -175,7 +174,7 @@ func TestRead_refusesInvalidSections(t *testing.T) {
 		{wasm.CodeInvalid, "two type sections", module(types, types)},
 		{wasm.CodeInvalid, "wrong order", module(section(secMemory, list([]byte{0, 1})), types)},
 		{wasm.CodeInvalid, "section id 14", module(section(14))},
-		{wasm.CodeUnsupported, "exception handling", module(section(secTag, list([]byte{0, 0})))},
+		{wasm.CodeUnsupported, "only one pointer", module(section(secType, list(funcType("ii>"))), section(secTag, list([]byte{0, 0})))},
 		{wasm.CodeInvalid, "1 extra bytes", module(section(secType, list(funcType(">")), []byte{0}))},
 		{wasm.CodeTruncated, "type section of 9 bytes", module([]byte{secType, 9})},
 		{wasm.CodeTruncated, "middle of a section", module([]byte{secType})},
@@ -186,7 +185,7 @@ func TestRead_refusesInvalidSections(t *testing.T) {
 		{wasm.CodeInvalid, "is not a function type", module(section(secType, list([]byte{0x61, 0, 0})))},
 		{wasm.CodeUnsupported, "garbage collection", module(section(secType, list([]byte{0x5f, 0, 0})))},
 		{wasm.CodeUnsupported, "garbage collection", module(section(secType, list([]byte{0x60, 1, 0x6e, 0})))},
-		{wasm.CodeUnsupported, "exception handling", module(section(secType, list([]byte{0x60, 1, 0x69, 0})))},
+		{wasm.CodeUnsupported, "tables of exceptions", module(section(secTable, list([]byte{0x69, 0, 0})))},
 		{wasm.CodeUnsupported, "typed function references", module(section(secType, list([]byte{0x60, 1, 0x64, 0x70, 0})))},
 		{wasm.CodeInvalid, "not a value type", module(section(secType, list([]byte{0x60, 1, 0x01, 0})))},
 		{wasm.CodeLimit, "1,001 parameters", module(section(secType, list(join([]byte{0x60}, sized(rep(1001, wasm.I32)), []byte{0}))))},
@@ -209,7 +208,6 @@ func TestRead_refusesInvalidSections(t *testing.T) {
 		{wasm.CodeInvalid, "reads a global", module(section(secGlobal, list([]byte{wasm.I32, 0, 0x23, 0, 0x0b})))},
 		{wasm.CodeInvalid, "not a constant", module(section(secGlobal, list([]byte{wasm.I32, 0, 0x45, 0x0b})))},
 		{wasm.CodeInvalid, "0x01, which is not a constant", module(section(secGlobal, list([]byte{wasm.I32, 0, 0x41, 0, 0x01, 0x0b})))},
-		{wasm.CodeUnsupported, "extended constant", module(section(secGlobal, list([]byte{wasm.I32, 0, 0x41, 0, 0x41, 0, 0x6a, 0x0b})))},
 		{wasm.CodeUnsupported, "garbage collection", module(section(secGlobal, list([]byte{0x70, 0, 0xfb, 0, 0x0b})))},
 		{wasm.CodeInvalid, "0xfd0e, which is not a constant", module(section(secGlobal, list([]byte{wasm.V128, 0, 0xfd, 14, 0x0b})))},
 		{wasm.CodeInvalid, "function 0 does not exist", module(section(secGlobal, list([]byte{0x70, 0, 0xd2, 0, 0x0b})))},
@@ -255,21 +253,17 @@ func TestRead_refusesInvalidCode(t *testing.T) {
 		{wasm.CodeUnsupported, "tail calls", []byte{0x12, 0}},
 		{wasm.CodeUnsupported, "tail calls", []byte{0x13, 0, 0}},
 		{wasm.CodeUnsupported, "typed function references", []byte{0x14, 0}},
-		{wasm.CodeUnsupported, "exception handling", []byte{0x1f, 0x40, 0}},
-		{wasm.CodeUnsupported, "C++: -fno-exceptions", []byte{0x1f, 0x40, 0}},
-		{wasm.CodeUnsupported, "wasm-opt --all-features --strip-eh", []byte{0x1f, 0x40, 0}},
-		{wasm.CodeUnsupported, "exception handling", []byte{0x06, 0x40}},
 		{wasm.CodeUnsupported, "garbage collection", []byte{0xfb, 0}},
 		{wasm.CodeUnsupported, "garbage collection", []byte{0xd3}},
 		{wasm.CodeUnsupported, "stack switching", []byte{0xe0, 0}},
-		{wasm.CodeUnsupported, "threads", []byte{0xfe, 0x10, 2, 0}},
+		{wasm.CodeInvalid, "an atomic access", []byte{0xfe, 0x10, 1, 0}},
 		{wasm.CodeUnsupported, "relaxed SIMD", []byte{0xfd, 0x80, 0x02}},
 		{wasm.CodeUnsupported, "wide arithmetic", []byte{0xfc, 19}},
 		{wasm.CodeUnsupported, "multiple memories", []byte{0x41, 0, 0x28, 0x42, 1, 0}},
 		{wasm.CodeUnsupported, "multiple memories", []byte{0x3f, 1}},
 		{wasm.CodeUnsupported, "memory64", []byte{0x41, 0, 0x28, 2, 0x80, 0x80, 0x80, 0x80, 0x80, 1}},
 		{wasm.CodeUnsupported, "typed function references", []byte{0xd0, 0x00}},
-		{wasm.CodeUnsupported, "exception handling", []byte{0xd0, 0x69}},
+		{wasm.CodeUnsupported, "ref.is_null of an exception", []byte{0xd0, 0x69, 0xd1}},
 		{wasm.CodeUnsupported, "typed function references", []byte{0x02, 0x63, 0x00}},
 		{wasm.CodeInvalid, "not an instruction", []byte{0xff}},
 		{wasm.CodeInvalid, "not an instruction", []byte{0xfc, 40}},

@@ -1,5 +1,10 @@
 package wasm
 
+import (
+	"maps"
+	"slices"
+)
+
 // Custom returns the content of the last custom section with a name. In a damaged module, it searches as far as it can.
 func Custom(module []byte, name string) (content []byte, found bool) {
 	_ = Parse(module, func(r *Reader) { // Decode reports the damage
@@ -91,6 +96,32 @@ func encodeNames(section []byte) (w Writer) {
 		})
 	}
 	return w
+}
+
+// FunctionNames returns the names that stack traces show, by the index of the function.
+func (m *Module) FunctionNames() map[uint32]string {
+	names := map[uint32]string{}
+	if r := namesPart(m.Names, namesFunctions); r != nil {
+		for range r.U32() {
+			if index, name := r.U32(), r.Name("a name"); int(index) < len(m.Functions) {
+				names[index] = name
+			}
+		}
+	}
+	return names
+}
+
+// SetFunctionNames replaces the name section.
+func (m *Module) SetFunctionNames(names map[uint32]string) {
+	var w Writer
+	w.section(namesFunctions, func() {
+		w.U32(uint32(len(names)))
+		for _, index := range slices.Sorted(maps.Keys(names)) {
+			w.U32(index)
+			w.name(names[index])
+		}
+	})
+	m.Names = w
 }
 
 // FunctionName returns the name of a function for an error message, or "". The module can be invalid.

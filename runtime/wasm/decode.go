@@ -47,9 +47,8 @@ var sections = [...]struct {
 
 // Options says what Decode accepts. The zero value stands for Wasm 2.0 without limits.
 type Options struct {
-	// Dynamic also allows what Emscripten's dynamically linked modules contain: the first proposal for exceptions,
-	// and arithmetic in constant expressions. Package link replaces both.
-	Dynamic bool
+	// Extended also allows the proposals that Extension lists. Package lower replaces them.
+	Extended bool
 	Limits
 	// LimitAdvice ends the message for an exceeded limit, except NameBytes and Depth.
 	LimitAdvice string
@@ -88,6 +87,7 @@ func exceeds(n, limit int) bool { return limit != 0 && n > limit }
 // for which host it was built.
 func Decode(b []byte, options Options) (*Module, error) {
 	d := &decoder{Reader: Reader{b: b}, Options: options, m: &Module{}, function: -1}
+	d.onExtension = d.use
 	if err := catch(d.module); err != nil {
 		err.Section, err.Function = d.section, d.function
 		return d.m, err
@@ -208,12 +208,6 @@ func (d *decoder) index(what string, count int) uint32 {
 	return index
 }
 
-func (d *decoder) needDynamic(at int, p proposal) {
-	if !d.Dynamic {
-		unsupported(at, p)
-	}
-}
-
 // formFunction begins a function type.
 const formFunction = 0x60
 
@@ -245,7 +239,7 @@ func (d *decoder) kind(of string) Kind {
 	kind := d.Byte()
 	switch {
 	case Kind(kind) == KindTag:
-		d.needDynamic(at, exceptions)
+		d.use(at, Exceptions)
 	case Kind(kind) > KindTag:
 		invalid(at, "0x%02x is not a valid kind of %s", kind, of)
 	}
@@ -300,7 +294,15 @@ func (d *decoder) tableSection() {
 }
 
 func (d *decoder) declareTable() {
-	d.m.Tables = append(d.m.Tables, Table{d.referenceType(), d.size("table")})
+	d.m.Tables = append(d.m.Tables, Table{d.elementType(), d.size("table")})
+}
+
+func (d *decoder) elementType() byte {
+	t := d.referenceType()
+	if t == ExnRef {
+		fail(CodeUnsupported, d.pos-1, "tables of exceptions are not supported: keep an exnref in a local or a global")
+	}
+	return t
 }
 
 func (d *decoder) memorySection() {
@@ -345,7 +347,7 @@ func (d *decoder) size(of string) Size {
 }
 
 func (d *decoder) tagSection() {
-	d.needDynamic(d.pos, exceptions)
+	d.use(d.pos, Exceptions)
 	for range d.U32() {
 		d.declareTag()
 	}
@@ -357,6 +359,9 @@ func (d *decoder) declareTag() {
 	index := d.index("type", len(d.m.Types))
 	if attribute != 0 || d.m.Types[index].Results != "" {
 		invalid(at, "a tag does not describe an exception")
+	}
+	if values := d.m.Types[index].Params; values != "" && values != Types(I32) {
+		fail(CodeUnsupported, at, "an exception has the values %s, but only one pointer is supported: throw an i32, as C, C++ and Rust do", formatTypes(values))
 	}
 	d.m.Tags = append(d.m.Tags, index)
 }
@@ -450,7 +455,7 @@ func (d *decoder) element() Element {
 	switch {
 	case mode == 0:
 	case expressions:
-		e.Type = d.referenceType()
+		e.Type = d.elementType()
 	default:
 		if kind := d.Byte(); Kind(kind) != KindFunction {
 			invalid(d.pos-1, "0x%02x is not a valid kind of element", kind)
@@ -548,7 +553,7 @@ func (d *decoder) constant(what string, want byte) []byte {
 			}
 			stack = append(stack, d.m.Globals[in.Index].Type)
 		case OpI32Add, OpI32Sub, OpI32Mul, OpI64Add, OpI64Sub, OpI64Mul:
-			d.needDynamic(at, extendedConstants)
+			d.use(at, ExtendedConstants)
 			if !bytes.HasSuffix(stack, []byte(spec.Type.Params)) {
 				invalid(at, "%s lacks the operands %s", what, formatTypes(spec.Type.Params))
 			}
@@ -557,7 +562,7 @@ func (d *decoder) constant(what string, want byte) []byte {
 			invalid(at, "%s contains the instruction 0x%02x, which is not a constant", what, in.Op)
 		}
 		if len(stack) > 1 {
-			d.needDynamic(at, extendedConstants)
+			d.use(at, ExtendedConstants)
 		}
 	}
 }

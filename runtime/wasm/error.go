@@ -55,22 +55,17 @@ type proposal struct {
 }
 
 var (
-	threads = proposal{"threads and atomics (shared memory)",
-		"build for wasm32-wasip1, not wasm32-wasip1-threads, and without -pthread and -matomics (Rust: -C target-feature=-atomics)"}
-	exceptions = proposal{"exception handling", "build without -fwasm-exceptions (C++: -fno-exceptions; C with setjmp: " +
-		"without -mllvm -wasm-enable-sjlj; Rust: panic = \"abort\"; emscripten: without -sSUPPORT_LONGJMP=wasm). " +
-		"If you cannot rebuild it, make exceptions end the program: wasm-opt --all-features --strip-eh -O1 IN.wasm -o OUT.wasm"}
+	threads            = proposal{"threads (shared memory)", "build for wasm32-wasip1 or wasm32-wasip2, not wasm32-wasip1-threads, and without -pthread"}
 	tailCalls          = proposal{"tail calls", "build without -mtail-call (Rust: -C target-feature=-tail-call; binaryen: --disable-tail-call)"}
 	functionReferences = proposal{"typed function references", "build for core 2.0 (binaryen: wasm-opt --disable-gc; wasm-tools: without function-references)"}
 	garbageCollection  = proposal{"garbage collection",
 		"this compiler needs a GC engine, like those for Kotlin/Wasm, Dart and Java: use a compiler for plain wasm32-wasip1 (binaryen: wasm-opt --disable-gc)"}
-	memory64          = proposal{"memory64", "build for wasm32, not wasm64 (without -m64 and -sMEMORY64)"}
-	multiMemory       = proposal{"multiple memories", "link into one memory (binaryen: wasm-opt --multi-memory-lowering)"}
-	customPages       = proposal{"custom page sizes", "build with the default page size of 64 KiB (LLVM: without -Wl,--page-size)"}
-	relaxedSIMD       = proposal{"relaxed SIMD", "build without -mrelaxed-simd (Rust: -C target-feature=-relaxed-simd; plain -msimd128 is fine)"}
-	wideArithmetic    = proposal{"wide arithmetic", "build without -mwide-arithmetic (Rust: -C target-feature=-wide-arithmetic)"}
-	extendedConstants = proposal{"extended constant expressions", "build without -mextended-const and without -fPIC (Rust: -C target-feature=-extended-const)"}
-	stackSwitching    = proposal{"stack switching", "build without it: the engine has no continuations"}
+	memory64       = proposal{"memory64", "build for wasm32, not wasm64 (without -m64 and -sMEMORY64)"}
+	multiMemory    = proposal{"multiple memories", "link into one memory (binaryen: wasm-opt --multi-memory-lowering)"}
+	customPages    = proposal{"custom page sizes", "build with the default page size of 64 KiB (LLVM: without -Wl,--page-size)"}
+	relaxedSIMD    = proposal{"relaxed SIMD", "build without -mrelaxed-simd (Rust: -C target-feature=-relaxed-simd; plain -msimd128 is fine)"}
+	wideArithmetic = proposal{"wide arithmetic", "build without -mwide-arithmetic (Rust: -C target-feature=-wide-arithmetic)"}
+	stackSwitching = proposal{"stack switching", "build without it: the engine has no continuations"}
 )
 
 // reservedBy returns the proposal that defines an opcode outside Wasm 2.0. prefix is 0 if it has none.
@@ -80,8 +75,8 @@ func reservedBy(prefix byte, op uint32) (proposal, bool) {
 		return wideArithmetic, op <= 22
 	case prefix == prefixVector:
 		return relaxedSIMD, op >= 0x100 && op < 0x140
-	case op >= 0x06 && op <= 0x0a, op == 0x18, op == 0x19, op == 0x1f:
-		return exceptions, true
+	case prefix == prefixAtomic:
+		return threads, true
 	case op == 0x12, op == 0x13:
 		return tailCalls, true
 	case op == 0x14, op >= 0xd4 && op <= 0xd6:
@@ -92,8 +87,6 @@ func reservedBy(prefix byte, op uint32) (proposal, bool) {
 		return garbageCollection, true
 	case op >= 0xe0 && op <= 0xe6:
 		return stackSwitching, true
-	case op == 0xfe:
-		return threads, true
 	}
 	return proposal{}, false
 }

@@ -14,12 +14,13 @@ type Instruction struct {
 	Value         int64
 	Labels        []uint32 // the last one is the default
 	Bytes         []byte
+	Catches       []Catch
 	// Raw is the instruction as it was read. Rewriters can copy it, because Module.Encode writes all code anew.
 	Raw []byte
 }
 
 // Instructions lists the instructions in code that Decode has accepted or a Writer has written.
-// Each step overwrites the Instruction and its Labels.
+// Each step overwrites the Instruction, its Labels and its Catches.
 func Instructions(code []byte) iter.Seq[*Instruction] {
 	return func(yield func(*Instruction) bool) {
 		var in Instruction
@@ -59,6 +60,9 @@ func (r *Reader) instruction(in *Instruction) *Spec {
 	case ImmNone, notSupported:
 	case ImmBlock:
 		r.blockType(in)
+	case ImmTryTable:
+		r.blockType(in)
+		r.catches(in)
 	case ImmIndex:
 		in.Index = r.U32()
 	case ImmTwoIndexes:
@@ -105,7 +109,7 @@ func (r *Reader) instruction(in *Instruction) *Spec {
 // prefixedOpcode reads the rest of an opcode whose first byte is not an instruction by itself.
 func (r *Reader) prefixedOpcode(first byte) Opcode {
 	at := r.pos - 1
-	if first != prefixMisc && first != prefixVector {
+	if first < prefixMisc || first > prefixAtomic {
 		if p, ok := reservedBy(0, uint32(first)); ok {
 			unsupported(at, p)
 		}
@@ -160,6 +164,9 @@ func (r *Reader) access(in *Instruction, width uint8) {
 	}
 	if width>>in.Align == 0 {
 		invalid(at, "an alignment of 2^%d is larger than the access of %d bytes", in.Align, width)
+	}
+	if in.Op>>8 == prefixAtomic && width>>in.Align != 1 {
+		invalid(at, "an atomic access of %d bytes has an alignment of 2^%d", width, in.Align)
 	}
 	if r.left() >= 5 && r.b[r.pos] >= 0x80 && slices.Min(r.b[r.pos:r.pos+5]) >= 0x80 { // an offset of more than 32 bits
 		unsupported(at, memory64)

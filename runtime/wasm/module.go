@@ -27,7 +27,7 @@ type Module struct {
 	Functions []Function
 	Tables    []Table
 	Memories  []Size
-	Tags      []uint32 // type of each; only with Options.Dynamic
+	Tags      []uint32 // type of each; only with Options.Extended
 	Globals   []Global
 	Exports   []Export
 	Start     *uint32
@@ -36,6 +36,8 @@ type Module struct {
 	DataCount bool   // the module has a data count section, so its code may refer to Data
 	Names     []byte // content of the name section
 	CodeBytes int    // length of the code section in the input
+
+	Extensions Extension // all that the module uses
 }
 
 // Types of values, and the type of a block without any.
@@ -47,16 +49,17 @@ const (
 	V128      = 0x7b
 	FuncRef   = 0x70
 	ExternRef = 0x6f
+	ExnRef    = 0x69
 	Void      = 0x40
 )
 
-var typeNames = map[byte]string{I32: "i32", I64: "i64", F32: "f32", F64: "f64", V128: "v128", FuncRef: "funcref", ExternRef: "externref"}
+var typeNames = map[byte]string{I32: "i32", I64: "i64", F32: "f32", F64: "f64", V128: "v128", FuncRef: "funcref", ExternRef: "externref", ExnRef: "exnref"}
 
 // IsNumber reports whether a type is an integer or a float.
 func IsNumber(t byte) bool { return t >= F64 && t <= I32 }
 
 // IsReference reports whether a type is a reference.
-func IsReference(t byte) bool { return t == FuncRef || t == ExternRef }
+func IsReference(t byte) bool { return t == FuncRef || t == ExternRef || t == ExnRef }
 
 // FuncType is the type of a function, a block or an instruction. Each byte is the type of a value.
 type FuncType struct {

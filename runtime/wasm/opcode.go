@@ -11,6 +11,7 @@ type Opcode uint16
 const (
 	prefixMisc   = 0xfc
 	prefixVector = 0xfd
+	prefixAtomic = 0xfe
 )
 
 // The opcodes that code refers to by name. They have no type, so that those without a prefix can be written as bytes.
@@ -25,6 +26,7 @@ const (
 	OpCatch        = 0x07
 	OpThrow        = 0x08
 	OpRethrow      = 0x09
+	OpThrowRef     = 0x0a
 	OpEnd          = 0x0b
 	OpBr           = 0x0c
 	OpBrIf         = 0x0d
@@ -37,6 +39,7 @@ const (
 	OpDrop         = 0x1a
 	OpSelect       = 0x1b
 	OpSelectTyped  = 0x1c
+	OpTryTable     = 0x1f
 	OpLocalGet     = 0x20
 	OpLocalSet     = 0x21
 	OpLocalTee     = 0x22
@@ -53,13 +56,25 @@ const (
 	OpF32Const     = 0x43
 	OpF64Const     = 0x44
 	OpI32Eqz       = 0x45
+	OpI32Eq        = 0x46
 	OpI32Ne        = 0x47
+	OpI64Eq        = 0x51
 	OpI32Add       = 0x6a
 	OpI32Sub       = 0x6b
 	OpI32Mul       = 0x6c
+	OpI32And       = 0x71
+	OpI32Or        = 0x72
+	OpI32Xor       = 0x73
 	OpI64Add       = 0x7c
 	OpI64Sub       = 0x7d
 	OpI64Mul       = 0x7e
+	OpI64And       = 0x83
+	OpI64Or        = 0x84
+	OpI64Xor       = 0x85
+	OpI64Shl       = 0x86
+	OpI64ShrU      = 0x88
+	OpI32Wrap      = 0xa7
+	OpI64ExtendU   = 0xad
 	OpRefNull      = 0xd0
 	OpRefIsNull    = 0xd1
 	OpRefFunc      = 0xd2
@@ -75,6 +90,10 @@ const (
 	OpTableFill    = 0xfc11
 	OpV128Const    = 0xfd0c
 	OpShuffle      = 0xfd0d
+	OpAtomicNotify = 0xfe00
+	OpAtomicWait32 = 0xfe01
+	OpAtomicWait64 = 0xfe02
+	OpAtomicFence  = 0xfe03
 )
 
 // Immediates says what follows an opcode, and in which fields of an Instruction it is.
@@ -85,6 +104,7 @@ const (
 	notSupported Immediates = iota
 	ImmNone
 	ImmBlock       // Type, or Index if that is 0
+	ImmTryTable    // the same, and Catches
 	ImmIndex       // Index
 	ImmTwoIndexes  // Index and Table
 	ImmLabels      // Labels
@@ -104,9 +124,9 @@ const (
 // Spec describes a supported instruction.
 type Spec struct {
 	Immediates Immediates
-	Width      uint8 // bytes of a memory access, a lane or a constant
-	Fixed      bool  // Type is valid: it depends neither on immediates nor on the operands
-	Dynamic    bool  // it is supported only with Options.Dynamic
+	Width      uint8     // bytes of a memory access, a lane or a constant
+	Fixed      bool      // Type is valid: it depends neither on immediates nor on the operands
+	Extension  Extension // 0 for Wasm 2.0
 	Type       FuncType
 }
 
@@ -139,7 +159,7 @@ func (op Opcode) slot() int {
 // Opcodes lists all supported opcodes.
 func Opcodes() iter.Seq[Opcode] {
 	return func(yield func(Opcode) bool) {
-		for _, prefix := range []Opcode{0, prefixMisc << 8, prefixVector << 8} {
+		for _, prefix := range []Opcode{0, prefixMisc << 8, prefixVector << 8, prefixAtomic << 8} {
 			for op := prefix; op <= prefix+0xff; op++ {
 				if op.Spec().Immediates != notSupported && !yield(op) {
 					return
@@ -150,7 +170,7 @@ func Opcodes() iter.Seq[Opcode] {
 }
 
 // specTable has 256 slots for the opcodes without a prefix, and for those of each prefix.
-type specTable [3 * 256]Spec
+type specTable [4 * 256]Spec
 
 // specs is the list of supported instructions. Whatever it lacks is refused.
 var specs = newSpecTable()
@@ -161,6 +181,7 @@ func newSpecTable() *specTable {
 	t.addMemory()
 	t.addNumeric()
 	t.addVector()
+	t.addAtomic()
 	return t
 }
 
@@ -197,8 +218,10 @@ func (t *specTable) addControl() {
 	t.add(ImmSelect, 0, "", OpSelectTyped)
 	t.add(ImmReference, 0, "", OpRefNull)
 	for _, op := range []Opcode{OpTry, OpCatch, OpCatchAll, OpThrow, OpRethrow, OpDelegate} {
-		t[op].Dynamic = true
+		t[op].Extension = Exceptions
 	}
+	t[OpTryTable] = Spec{Immediates: ImmTryTable, Extension: ExceptionRefs}
+	t[OpThrowRef] = Spec{Immediates: ImmNone, Extension: ExceptionRefs}
 }
 
 func (t *specTable) addMemory() {

@@ -10,6 +10,8 @@ import (
 type Reader struct {
 	b   []byte // from the start of the input, so that offsets are those in the file, to the end of the current part
 	pos int
+	// onExtension is called for each type that is not part of Wasm 2.0. It can be nil.
+	onExtension func(at int, e Extension)
 }
 
 // Parse calls read with a Reader for b, such as the content of a custom section. The error is an *Error.
@@ -52,6 +54,15 @@ func (r *Reader) left() int { return len(r.b) - r.pos }
 
 // More reports whether bytes are left.
 func (r *Reader) More() bool { return r.pos < len(r.b) }
+
+// Fail ends Parse with an error at the current position.
+func (r *Reader) Fail(code, format string, args ...any) { fail(code, r.pos, format, args...) }
+
+// Pos returns the offset of the next byte in the input of Parse.
+func (r *Reader) Pos() int { return r.pos }
+
+// Rest reads all remaining bytes.
+func (r *Reader) Rest() []byte { return r.take(r.left()) }
 
 // Byte reads one byte.
 func (r *Reader) Byte() byte {
@@ -122,7 +133,7 @@ func (r *Reader) sized(what string) []byte {
 // Part reads a length, and returns a Reader for as many bytes. what names them in an error.
 func (r *Reader) Part(what string) *Reader {
 	n := len(r.sized(what))
-	return &Reader{b: r.b[:r.pos], pos: r.pos - n}
+	return &Reader{b: r.b[:r.pos], pos: r.pos - n, onExtension: r.onExtension}
 }
 
 // Name reads a text. what names it in an error.
@@ -145,9 +156,11 @@ func (r *Reader) valueType() byte {
 	case I32, I64, F32, F64, V128, FuncRef, ExternRef:
 	case 0x63, 0x64:
 		unsupported(at, functionReferences)
-	case 0x69, 0x74:
-		unsupported(at, exceptions)
-	case 0x6e, 0x6d, 0x6c, 0x6b, 0x6a, 0x71, 0x72, 0x73:
+	case ExnRef:
+		if r.onExtension != nil {
+			r.onExtension(at, ExceptionRefs)
+		}
+	case 0x6e, 0x6d, 0x6c, 0x6b, 0x6a, 0x71, 0x72, 0x73, 0x74:
 		unsupported(at, garbageCollection)
 	default:
 		invalid(at, "0x%02x is not a value type", t)

@@ -47,11 +47,13 @@ func (v *validator) validate(r *Reader, t FuncType) {
 		if len(v.m.Memories) == 0 && usesMemory(spec.Immediates) {
 			invalid(v.at, "the code uses memory, but the module has none")
 		}
+		if spec.Extension != 0 {
+			v.use(v.at, spec.Extension)
+		}
 		switch {
 		case spec.Fixed:
 			v.apply(spec.Type)
-		case spec.Dynamic:
-			v.needDynamic(v.at, exceptions)
+		case spec.Extension != 0:
 			v.exception(&in)
 		case in.Op <= OpCallIndirect:
 			v.control(&in)
@@ -269,6 +271,13 @@ func (v *validator) exception(in *Instruction) {
 		}
 	}
 	switch in.Op {
+	case OpTryTable:
+		for _, c := range in.Catches {
+			v.catchClause(c)
+		}
+		v.open(in)
+	case OpThrowRef:
+		v.jump(Types(ExnRef))
 	case OpTry:
 		v.open(in)
 	case OpCatch:
@@ -288,6 +297,19 @@ func (v *validator) exception(in *Instruction) {
 		v.jump("")
 	default:
 		v.noRule(in)
+	}
+}
+
+func (v *validator) catchClause(c Catch) {
+	var values string
+	if !c.All {
+		values = v.tag(c.Tag)
+	}
+	if c.Ref {
+		values += Types(ExnRef)
+	}
+	if want := v.label(c.Label); values != want {
+		invalid(v.at, "type mismatch: a catch passes %s, but its label needs %s. Build the module again", formatTypes(values), formatTypes(want))
 	}
 }
 
@@ -334,7 +356,11 @@ func (v *validator) reference(in *Instruction) {
 	case OpRefNull:
 		v.push(in.Type)
 	case OpRefIsNull:
-		if t := v.popAny(); t != anyType && !IsReference(t) {
+		t := v.popAny()
+		if t == ExnRef { // package lower does not track the types of operands
+			fail(CodeUnsupported, v.at, "ref.is_null of an exception is not supported: keep a flag beside the exnref")
+		}
+		if t != anyType && !IsReference(t) {
 			invalid(v.at, "type mismatch: ref.is_null needs a reference, but the stack has %s. Build the module again", typeNames[t])
 		}
 		v.push(I32)

@@ -173,9 +173,9 @@ func FuzzDecode(f *testing.F) {
 	f.Add(withCode("06 40 19 09 00 0b  0e 01 00 00  fd 54 00 00 01"), true)
 	f.Add(readFile(f, "../host/testdata/libraries/libshared.so"), true)
 	f.Add(readFile(f, "../host/testdata/marks.wasm"), false)
-	f.Fuzz(func(t *testing.T, b []byte, dynamic bool) {
+	f.Fuzz(func(t *testing.T, b []byte, extended bool) {
 		var err error
-		peakmem.Check(t, int64(16<<20+200*len(b)), func() { err = roundTrip(t, b, Options{Dynamic: dynamic}) })
+		peakmem.Check(t, int64(16<<20+200*len(b)), func() { err = roundTrip(t, b, Options{Extended: extended}) })
 		if e, ok := errors.AsType[*Error](err); err != nil && (!ok || e.Offset < 0 || e.Offset > int64(len(b))) {
 			t.Errorf("%#v", err)
 		}

@@ -81,11 +81,14 @@ func (w *Writer) Instruction(in *Instruction) {
 	w.Op(in.Op)
 	switch in.Op.Spec().Immediates {
 	case ImmNone, notSupported:
-	case ImmBlock:
+	case ImmBlock, ImmTryTable:
 		if in.Type == 0 {
 			w.signed(int64(in.Index))
 		} else {
 			w.Put(in.Type)
+		}
+		if in.Op == OpTryTable {
+			w.catches(in.Catches)
 		}
 	case ImmIndex:
 		w.U32(in.Index)

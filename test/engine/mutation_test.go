@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"flag"
+	"math/bits"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -60,8 +61,10 @@ func TestLongForms_areAcceptedOnlyIfV8AcceptsThem(t *testing.T) {
 func TestExamples_areValid(t *testing.T) {
 	var modules [][]byte
 	for op := range wasm.Opcodes() {
-		s := smallSpecimen(op.Spec().Dynamic, slices.Concat(example(op)))
-		modules = append(modules, s.encode())
+		s := smallSpecimen(op.Spec().Extension != 0, slices.Concat(example(op)))
+		if isKnownToV8(s.encode()) {
+			modules = append(modules, s.encode())
+		}
 		if _, err := accept(s.encode(), s.library); err != nil {
 			t.Errorf("%#x: %v", op, err)
 		}
@@ -69,6 +72,12 @@ func TestExamples_areValid(t *testing.T) {
 	if i := slices.Index(askV8(t, modules, "validate"), "false"); i >= 0 {
 		t.Errorf("V8 refuses %x", modules[i])
 	}
+}
+
+// isKnownToV8 reports whether Node.js 20 can judge a module. It lacks the standard encoding of exceptions.
+func isKnownToV8(b []byte) bool {
+	m, _ := wasm.Decode(b, wasm.Options{Extended: true})
+	return m.Extensions&wasm.ExceptionRefs == 0
 }
 
 // accept does what a node does with an upload before wazero sees it.
@@ -97,7 +106,9 @@ func (j *judge) add(s specimen) {
 	j.total++
 	b := s.encode()
 	if output, err := accept(b, s.library); err == nil {
-		j.accepted = append(j.accepted, b)
+		if isKnownToV8(b) {
+			j.accepted = append(j.accepted, b)
+		}
 		j.outputs[string(output)] = true
 	}
 }
@@ -257,6 +268,8 @@ var blockExamples = map[wasm.Opcode][]byte{
 	wasm.OpCatch:    {wasm.OpTry, wasm.Void, wasm.OpCatch, 0, wasm.OpDrop, wasm.OpEnd},
 	wasm.OpCatchAll: {wasm.OpTry, 0, wasm.OpCatch, 0, wasm.OpDrop, wasm.OpCatchAll, wasm.OpEnd},
 	wasm.OpRethrow:  {wasm.OpTry, wasm.Void, wasm.OpCatchAll, wasm.OpRethrow, 0, wasm.OpEnd},
+	wasm.OpTryTable: {wasm.OpTryTable, wasm.Void, 1, 2, 0, wasm.OpEnd},
+	wasm.OpThrowRef: {wasm.OpRefNull, wasm.ExnRef, wasm.OpThrowRef},
 	wasm.OpDelegate: {wasm.OpTry, wasm.Void, wasm.OpDelegate, 0},
 }
 
@@ -289,9 +302,13 @@ func example(op wasm.Opcode) (operands, code []byte) {
 	case wasm.OpMemoryInit, wasm.OpTableInit, wasm.OpTableCopy:
 		params = wasm.Types(i32, i32, i32)
 	}
+	var align uint32
+	if op.Spec().Extension == wasm.Atomics {
+		align = uint32(bits.TrailingZeros8(op.Spec().Width))
+	}
 	var before, w wasm.Writer
 	before.Zeros(params)
-	w.Instruction(&wasm.Instruction{Op: op, Type: ref, Value: -2, Labels: []uint32{0, 0}, Bytes: make([]byte, op.Spec().Width)})
+	w.Instruction(&wasm.Instruction{Op: op, Align: align, Type: ref, Value: -2, Labels: []uint32{0, 0}, Bytes: make([]byte, op.Spec().Width)})
 	w.Put(bytes.Repeat([]byte{wasm.OpDrop}, results)...)
 	return before, w
 }

@@ -28,7 +28,7 @@ var valueTypes = []byte{wasm.I32, wasm.I64, wasm.F32, wasm.F64, wasm.V128}
 var operations = func() map[string][]wasm.Opcode {
 	all := map[string][]wasm.Opcode{}
 	for op := range wasm.Opcodes() {
-		if spec := op.Spec(); spec.Fixed && !op.IsBulk() {
+		if spec := op.Spec(); spec.Fixed && !op.IsBulk() && spec.Extension == 0 {
 			all[spec.Type.Results] = append(all[spec.Type.Results], op)
 		}
 	}

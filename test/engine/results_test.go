@@ -67,7 +67,7 @@ func TestRandomModule_usesEveryInstruction(t *testing.T) {
 			used[in.Op] = true
 		}
 	}
-	missing = slices.DeleteFunc(missing, func(op wasm.Opcode) bool { return used[op] || op.Spec().Dynamic })
+	missing = slices.DeleteFunc(missing, func(op wasm.Opcode) bool { return used[op] || op.Spec().Extension != 0 })
 	if len(missing) > 0 {
 		t.Errorf("it lacks %#x", missing)
 	}
