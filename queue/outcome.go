@@ -89,6 +89,8 @@ type Error struct {
 	ExitCode int32 `json:"exit_code,omitempty"`
 	// Trace is the guest's stack trace, if it sent one.
 	Trace string `json:"trace,omitempty"`
+	// Value is JSON that the guest has failed with, such as the err of a WIT result. It is shown among the details.
+	Value string `json:"-"`
 	// Retry overrides the retry policy if it is not nil.
 	Retry *bool `json:"-"`
 	// After is the delay in nanoseconds that the guest requested before the
@@ -108,6 +110,15 @@ func (e *Error) FinishDecoding() error {
 		e.Message = e.Reason.String()
 	}
 	return nil
+}
+
+// ReservedErrors lists the error types that only the queue and the host can set. A
+// guest could otherwise end its task as revoked, or report a worker as lost.
+// The type fatal is not reserved.
+var ReservedErrors = []string{
+	ErrExitCode, ErrTrap, ErrTimeout, ErrSoftTimeout, ErrCPUTimeout, ErrOutOfMemory, ErrStackOverflow,
+	ErrOutputTooLarge, ErrInputTooLarge, ErrInputDamaged, ErrInvalidOutput, ErrExpression, ErrCrashed, ErrWorkerLost,
+	ErrExpired, ErrRevoked, ErrDependency, ErrUnavailable, ErrDiverged, ErrOutage,
 }
 
 // Error types of an attempt.

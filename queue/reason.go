@@ -145,9 +145,20 @@ func (r Reason) text(depth int) string {
 }
 
 // DetailsJSON returns the details as a JSON object, or nil if there are none.
-func (r Reason) DetailsJSON() json.RawMessage {
+func (r Reason) DetailsJSON() json.RawMessage { return r.detailsWith(map[string]any{}) }
+
+// DetailsJSON returns the details of the reason and the guest's value as a JSON object, or nil if there are none.
+func (e *Error) DetailsJSON() json.RawMessage {
+	fields := map[string]any{}
+	if json.Valid([]byte(e.Value)) { // a tenant's worker can send anything
+		fields["value"] = json.RawMessage(e.Value)
+	}
+	return e.Reason.detailsWith(fields)
+}
+
+func (r Reason) detailsWith(fields map[string]any) json.RawMessage {
 	s, _ := r.sentence()
-	names, fields := strings.Fields(s.Details), map[string]any{}
+	names := strings.Fields(s.Details)
 	for i, d := range decodeDetails(s, r.Details, 0) {
 		if inner, ok := d.(Reason); ok {
 			d = map[string]any{"reason": inner.Code, "details": inner.DetailsJSON()}
@@ -189,7 +200,7 @@ func (e *Error) MarshalJSON() ([]byte, error) {
 		*plain
 		Code    string          `json:"reason,omitempty"`
 		Details json.RawMessage `json:"details,omitempty"`
-	}{(*plain)(e), e.Reason.Code, e.Reason.DetailsJSON()})
+	}{(*plain)(e), e.Reason.Code, e.DetailsJSON()})
 }
 
 // ClipText returns at most size bytes of a text, without half characters.

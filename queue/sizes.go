@@ -118,7 +118,7 @@ func (o *Outcome) Size() int {
 		n += 32 + len(r.Data) + len(r.Blob) + len(r.Base) + textsSize(r.Code)
 	}
 	if e := o.Error; e != nil {
-		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace) + len(e.Reason.Code) + len(e.Reason.Details)
+		n += 64 + len(e.Type) + len(e.Message) + len(e.Trace) + len(e.Value) + len(e.Reason.Code) + len(e.Reason.Details)
 	}
 	return n
 }

@@ -62,6 +62,15 @@ func DefaultArgv(argv ...string) PushOption {
 	return pushQuery("argv", argv...)
 }
 
+// AllowConnections lets all tasks of a component use connections. Other modules declare their access in their code.
+func AllowConnections(names ...string) PushOption { return pushQuery("connection", names...) }
+
+// AllowSecrets lets all tasks of a component read secrets.
+func AllowSecrets(names ...string) PushOption { return pushQuery("secret", names...) }
+
+// AllowNetwork lets all tasks of a component reach public hosts, or all of them with "public".
+func AllowNetwork(hosts ...string) PushOption { return pushQuery("network", hosts...) }
+
 // DryRun only checks an upload. The returned module has no version.
 func DryRun() PushOption { return pushQuery("dry_run", "true") }
 

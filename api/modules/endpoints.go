@@ -14,15 +14,18 @@ func (h *Handlers) Endpoints() []endpoint.Endpoint {
 			Traits: endpoint.Reads | endpoint.Namespaced | endpoint.Paged, Query: endpoint.Freshness,
 			Replies: endpoint.Replies(200, "A page of modules.", endpoint.Of[wire.List[wire.Module]]())},
 		{Method: "PUT", Path: "/v1/modules/:name", Do: h.putModule, Tag: "modules", Needs: auth.Upload, Summary: "Upload a module",
-			About: "Send a Wasm module, a single Python or JavaScript file that needs no packages, or a source archive, which windrow push creates. " +
+			About: "Send a Wasm module or component, a single Python or JavaScript file that needs no packages, " +
+				"or a source archive, which windrow push creates. " +
 				"It is validated and compiled before the response. Uploading the newest version again changes nothing. " +
 				"A source archive can leave out parts. If the namespace lacks some of them, the error missing_parts lists their digests. " +
 				"The broken files of a DAG folder do not refuse the upload: import_errors lists them. With ?dry_run=true, the module is only checked.",
-			Traits: endpoint.Writes | endpoint.Namespaced, Query: []string{"module_argv", "dry_run", "commit", "commit_author", "commit_subject", "commit_modified"},
+			Traits: endpoint.Writes | endpoint.Namespaced,
+			Query: []string{"module_argv", "module_connection", "module_secret", "module_network",
+				"dry_run", "commit", "commit_author", "commit_subject", "commit_modified"},
 			Body: endpoint.Raw(moduleTypes...),
 			Replies: []endpoint.Reply{{Status: 201, About: "A new version.", Body: endpoint.Of[wire.Module]()}, {Status: 200,
 				About: "The newest version again, or a dry run: no change.", Body: endpoint.Of[wire.Module]()}},
-			Codes: []string{wire.CodeInvalidModule, wire.CodeMissingParts, wire.CodeConflict, wire.CodeQuota}},
+			Codes: []string{wire.CodeInvalidField, wire.CodeInvalidModule, wire.CodeMissingParts, wire.CodeConflict, wire.CodeQuota}},
 		{Method: "GET", Path: "/v1/modules/:name", Do: h.getModule, Tag: "modules", Needs: auth.Read, Summary: "Get a module",
 			Traits: endpoint.Reads | endpoint.Namespaced, Query: append([]string{"version"}, endpoint.Freshness...),
 			Replies: endpoint.Replies(200, "The module.", endpoint.Of[wire.Module]()), Codes: []string{wire.CodeModuleNotFound}},

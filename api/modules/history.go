@@ -86,8 +86,8 @@ func (h *Handlers) rollBack(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
-	if m.Kind == submit.KindCommand {
-		m.Tasks = old.Tasks // with their default arguments
+	if m.Kind == submit.KindCommand || m.Component && !declaresAccess(&m) {
+		m.Tasks = old.Tasks // with the default arguments and the access that their upload has declared
 	}
 	m.Commit, m.RollbackOf = old.Commit, cmp.Or(old.RollbackOf, old.Version)
 	return h.store(req, &m, false)

@@ -34,6 +34,10 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 	if err != nil {
 		return err
 	}
+	access, err := requestedAccess(req)
+	if err != nil {
+		return err
+	}
 	in, err := req.Upload(h.maxModule, moduleTypes...)
 	if err != nil {
 		return h.moduleTooLarge(err)
@@ -43,6 +47,9 @@ func (h *Handlers) putModule(req *endpoint.Request) error {
 		return h.moduleTooLarge(err)
 	}
 	if err := setArgv(req, &m); err != nil {
+		return err
+	}
+	if err := setAccess(&m, access); err != nil {
 		return err
 	}
 	m.Commit = commit

@@ -90,6 +90,10 @@ func parameters() openapi.Members[*openapi.Parameter] {
 		"until": named("query", "until", "Only those accepted before this time. A duration such as 1h means that long ago.", since()),
 		"module_argv": named("query", "argv", "A default argument for the program of a command module, after the program's name. "+
 			"Repeat it for several arguments. The default is no arguments.", &openapi.Schema{Type: "string", MaxLength: queue.MaxArgvBytes, Examples: []any{"-c"}}),
+		"module_connection": named("query", "connection", "A connection that all tasks of a component can use. Repeatable.", &openapi.Schema{Type: "string"}),
+		"module_secret":     named("query", "secret", "A secret that all tasks of a component can read. Repeatable.", &openapi.Schema{Type: "string"}),
+		"module_network": named("query", "network", "A public host that all tasks of a component can reach, or public for all. Repeatable.",
+			&openapi.Schema{Type: "string"}),
 		"commit":          named("query", "commit", "The id of the commit from which the module was built.", text("^[0-9a-f]{7,64}$", "9261d492")),
 		"commit_author":   named("query", "commit_author", "The author of that commit. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),
 		"commit_subject":  named("query", "commit_subject", "The first line of its message. Only its first 200 bytes are kept.", &openapi.Schema{Type: "string"}),

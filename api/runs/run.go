@@ -81,7 +81,7 @@ func StartedOf(v *workflow.View) wire.Started {
 }
 
 func errorOf(e *queue.Error) *wire.Error {
-	return &wire.Error{Type: e.Type, Message: e.Message, Reason: e.Reason.Code, Details: e.Reason.DetailsJSON(), ExitCode: e.ExitCode, Trace: e.Trace}
+	return &wire.Error{Type: e.Type, Message: e.Message, Reason: e.Reason.Code, Details: e.DetailsJSON(), ExitCode: e.ExitCode, Trace: e.Trace}
 }
 
 // runTaskOf returns a task of a run without its result.

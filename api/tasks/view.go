@@ -164,7 +164,7 @@ func appendError(b []byte, e *queue.Error, s *queue.Spec) []byte {
 	b = endpoint.AppendString(append(b, `{"type":`...), e.Type)
 	b = endpoint.AppendString(append(b, `,"message":`...), e.Message)
 	b = endpoint.AppendOptional(b, `,"reason":`, e.Reason.Code)
-	if details := e.Reason.DetailsJSON(); details != nil {
+	if details := e.DetailsJSON(); details != nil {
 		b = append(append(b, `,"details":`...), details...)
 	}
 	if e.ExitCode != 0 {

@@ -353,7 +353,7 @@ func (d *decider) replaced(ctx context.Context, v *queue.View) (*command.Decide,
 		c.Outcome.Error = queue.NewError(queue.ErrDependency, "replacement_failed_unexplained", runs[0])
 	case run.State == workflow.Failed:
 		c.Outcome.Error = queue.NewError(queue.ErrDependency, "replacement_failed", runs[0], run.Error)
-		c.Outcome.Error.ExitCode, c.Outcome.Error.Trace = run.Error.ExitCode, run.Error.Trace
+		c.Outcome.Error.ExitCode, c.Outcome.Error.Trace, c.Outcome.Error.Value = run.Error.ExitCode, run.Error.Trace, run.Error.Value
 	default:
 		return nil, fmt.Errorf("the task waits for run %s, which is %s", runs[0], run.State)
 	}

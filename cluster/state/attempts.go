@@ -127,7 +127,7 @@ func notRetried(e *queue.Error, id queue.ID) *queue.Error {
 		cause = e.Reason
 	}
 	explained := queue.NewError(e.Type, "not_retried", cause, id)
-	explained.ExitCode, explained.Trace = e.ExitCode, e.Trace
+	explained.ExitCode, explained.Trace, explained.Value = e.ExitCode, e.Trace, e.Value
 	return explained
 }
 

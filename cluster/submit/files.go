@@ -192,7 +192,9 @@ func (b *submission) checkCommandOptions(c *wire.Call, p *queue.Payload) error {
 		}
 		module = &stored
 	}
-	if module.Kind != "command" {
+	isUntyped := func(t wire.ModuleTask) bool { return t.Params == nil }
+	hasCommand := module.Kind == KindCommand || module.Component && slices.ContainsFunc(module.Tasks, isUntyped) // the worker checks the task
+	if !hasCommand {
 		return fieldError(option, "is only for command modules, and "+b.found.module+" is not one: use the task's arguments and result instead")
 	}
 	return nil

@@ -167,8 +167,9 @@ const (
 
 // changesDeclarations reports whether a script has the same bytes as the newest version, but has another SDK or
 // declares something else. This happens after an upgrade of windrowd, and if DAG files read variables.
+// The same holds for a component that is uploaded with other access.
 func (m *Module) changesDeclarations() bool {
-	if m.old.Digest != m.Info.Digest || m.Info.Kind != KindScript {
+	if m.old.Digest != m.Info.Digest || m.Info.Kind != KindScript && !m.Info.Component {
 		return false
 	}
 	declarations := func(x *wire.Module) ([]byte, error) {

@@ -76,6 +76,8 @@ const (
 	InitialFile = "initial"
 	// SymbolsFile lists what a language runtime offers to libraries, if it can have some.
 	SymbolsFile = "symbols"
+	// ComponentFile describes the imports and the tasks of a component, whose fused module is in ModuleFile.
+	ComponentFile = "component.json"
 	// LibraryFile contains what the guest reads instead of a library's own file.
 	LibraryFile = "library"
 )

@@ -82,20 +82,21 @@ type Exit byte
 // Values of Exit. If the child dies with the attempt, for example at the
 // deadline, the parent determines the outcome.
 const (
-	ExitOK          Exit = iota + 1 // Output is the result, and Code the exit code of a command
-	ExitCode                        // Code is the guest's exit code, which does not mean success
-	ExitTrap                        // Message and Trace describe the trap
-	ExitStack                       // stack overflow
-	ExitMemory                      // the guest failed after it was refused more memory
-	ExitOutput                      // the output exceeds its limit
-	ExitFail                        // the guest called FAIL; Message is the JSON argument
-	ExitSoft                        // the guest failed after it was told of the soft time limit
-	ExitUnavailable                 // the module lacks something that the attempt needs
-	ExitSkipped                     // recalled before it started
-	ExitTimeout                     // stopped at its deadline
-	ExitCPU                         // stopped at its limit of processor time
-	ExitDiverged                    // the guest cannot continue from its record; Message says why
-	ExitOutage                      // an exactly_once database was lost or is unreachable; Message says how
+	ExitOK            Exit = iota + 1 // Output is the result, and Code the exit code of a command
+	ExitCode                          // Code is the guest's exit code, which does not mean success
+	ExitTrap                          // Message and Trace describe the trap
+	ExitStack                         // stack overflow
+	ExitMemory                        // the guest failed after it was refused more memory
+	ExitOutput                        // the output exceeds its limit
+	ExitFail                          // the guest called FAIL; Message is the JSON argument
+	ExitSoft                          // the guest failed after it was told of the soft time limit
+	ExitUnavailable                   // the module lacks something that the attempt needs
+	ExitSkipped                       // recalled before it started
+	ExitTimeout                       // stopped at its deadline
+	ExitCPU                           // stopped at its limit of processor time
+	ExitDiverged                      // the guest cannot continue from its record; Message says why
+	ExitOutage                        // an exactly_once database was lost or is unreachable; Message says how
+	ExitInvalidOutput                 // the result of a component has no JSON form; Message says why
 	exitEnd
 )
 

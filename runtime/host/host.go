@@ -118,6 +118,8 @@ type Module struct {
 	// Reusable reports whether resetting the memory makes an instance of a
 	// reactor new. This is true if module.Info.Mutates is empty.
 	Reusable bool
+	// HasMain reports that the task main is a command. A component can have one beside the functions that make it a reactor.
+	HasMain bool
 	// Namespace, Name and Version identify the module in its cluster. A sandbox serves only one such
 	// module, even if another has the same bytes, because secrets and connections are granted by name.
 	// So a guest that breaks out of its engine finds only what its own code may have anyway.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -120,6 +121,8 @@ func failure(a *Attempt, r *frame.Result) *queue.Error {
 		return &queue.Error{Type: queue.ErrOutOfMemory, Message: msg, Trace: text(r.Trace)}
 	case frame.ExitOutput:
 		return tooLong(a)
+	case frame.ExitInvalidOutput:
+		return &queue.Error{Type: queue.ErrInvalidOutput, Message: msg}
 	case frame.ExitSoft:
 		message := "the task stopped after its soft timeout"
 		if a.SoftTimeout != 0 { // a replay has none
@@ -197,17 +200,6 @@ const (
 	childFailedType = "child_failed"
 )
 
-// reserved lists the error types that only the queue and the host can set. A
-// guest could otherwise end its task as revoked, or report a worker as lost.
-// The type fatal is not reserved.
-var reserved = map[string]bool{
-	queue.ErrExitCode: true, queue.ErrTrap: true, queue.ErrTimeout: true, queue.ErrSoftTimeout: true, queue.ErrCPUTimeout: true,
-	queue.ErrOutOfMemory: true, queue.ErrStackOverflow: true, queue.ErrOutputTooLarge: true,
-	queue.ErrInputTooLarge: true, queue.ErrInputDamaged: true, queue.ErrInvalidOutput: true, queue.ErrExpression: true,
-	queue.ErrCrashed: true, queue.ErrWorkerLost: true, queue.ErrExpired: true, queue.ErrRevoked: true,
-	queue.ErrDependency: true, queue.ErrUnavailable: true, queue.ErrDiverged: true, queue.ErrOutage: true,
-}
-
 // guestFailure decodes the guest's description of a failure. If parts of it are
 // invalid, it keeps the rest, because the attempt has failed in any case.
 func guestFailure(b []byte) *queue.Error {
@@ -215,6 +207,7 @@ func guestFailure(b []byte) *queue.Error {
 		Type    string          `json:"type"`
 		Message string          `json:"message"`
 		Trace   string          `json:"trace"`
+		Value   json.RawMessage `json:"value"`
 		Retry   *bool           `json:"retry"`
 		After   json.RawMessage `json:"after"`
 		Restart bool            `json:"restart"`
@@ -226,11 +219,14 @@ func guestFailure(b []byte) *queue.Error {
 		f.Type = guestType
 	}
 	message := text([]byte(f.Message))
-	if reserved[f.Type] {
+	if slices.Contains(queue.ReservedErrors, f.Type) {
 		message = f.Type + ": " + message
 		f.Type = childFailedType
 	}
-	return &queue.Error{Type: f.Type, Message: message, Trace: text([]byte(f.Trace)), Retry: f.Retry, After: after(f.After), Restart: f.Restart}
+	return &queue.Error{
+		Type: f.Type, Message: message, Value: text(f.Value), Trace: text([]byte(f.Trace)),
+		Retry: f.Retry, After: after(f.After), Restart: f.Restart,
+	}
 }
 
 // maxAfter limits the retry delay that a guest can request.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -176,7 +177,7 @@ func TestNames(t *testing.T) {
 // TestGuestFailureOfReservedType verifies that a guest cannot use error types
 // of the host. It could otherwise end its task as revoked or expired.
 func TestGuestFailureOfReservedType(t *testing.T) {
-	for name := range reserved {
+	for _, name := range queue.ReservedErrors {
 		e := guestFailure([]byte(`{"type":"` + name + `","message":"so there","retry":true,"after":2}`))
 		if e.Type != childFailedType || !strings.Contains(e.Message, name) || !strings.Contains(e.Message, "so there") {
 			t.Errorf("%s: %+v", name, e)
@@ -186,11 +187,11 @@ func TestGuestFailureOfReservedType(t *testing.T) {
 		}
 	}
 	for _, name := range []string{queue.ErrRevoked, queue.ErrExpired, queue.ErrWorkerLost, queue.ErrCrashed, queue.ErrTimeout} {
-		if !reserved[name] {
+		if !slices.Contains(queue.ReservedErrors, name) {
 			t.Errorf("a guest may say %s", name)
 		}
 	}
-	if reserved[queue.ErrFatal] {
+	if slices.Contains(queue.ReservedErrors, queue.ErrFatal) {
 		t.Error("a guest may not say fatal")
 	}
 }

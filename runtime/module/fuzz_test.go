@@ -45,7 +45,9 @@ func FuzzRead(f *testing.F) {
 		}
 		if err == nil {
 			checkInfo(t, info, b)
-			prepared(t, b)
+			if !info.Component {
+				prepared(t, b)
+			}
 			return
 		}
 		checkError(t, err, b)

@@ -219,7 +219,7 @@ func foreignHost(module, name string, kind wasm.Kind) foreign {
 		return foreign{CodeUnknownImport, "belongs to WASI's first draft. Build with a current toolchain, for wasm32-wasip1, which imports from " + wasiModule}
 	case strings.HasPrefix(module, "wasi:"), strings.HasPrefix(module, "cm32p2|"):
 		return foreign{CodeUnknownImport,
-			"belongs to WASI preview 2. Build for wasm32-wasip1 (Rust: --target wasm32-wasip1; TinyGo: -target=wasip1; C: clang --target=wasm32-wasip1)"}
+			"belongs to WASI preview 2, which only components can import. Turn the module into one (wasm-tools component new), or build for wasm32-wasip1"}
 	case module == "wasi" && name == "thread-spawn":
 		return foreign{wasm.CodeUnsupported, "starts a thread, but threads are not supported. Build for wasm32-wasip1, not wasm32-wasip1-threads"}
 	}

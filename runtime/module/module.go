@@ -30,6 +30,10 @@ const (
 type Info struct {
 	Kind Kind
 	Size int
+	// Component reports that the file is a component. Read then leaves out all fields that depend on its code.
+	Component bool
+	// HasMain reports that a component exports a command, which is its task main. It is a reactor if it exports more.
+	HasMain bool
 
 	Imports []Import
 	Exports []Export
@@ -85,6 +89,9 @@ type Import struct {
 	Type         string // such as "(i32, i32) -> i64"
 }
 
+// String returns the full name. An interface that a component imports has only a Module.
+func (i Import) String() string { return strings.TrimSuffix(i.Module+"."+i.Name, ".") }
+
 // Export is an export of the module.
 type Export struct {
 	Name string
@@ -115,24 +122,22 @@ func Read(b []byte, lim Limits) (*Info, error) {
 }
 
 func read(b []byte, lim *Limits) (*Info, error) {
+	if len(b) > lim.ModuleBytes {
+		return nil, refuse(CodeTooLarge, "", lim.ModuleBytes, "the module is too large: %s bytes, the limit is %s. Strip its debug information (wasm-strip, "+
+			"-ldflags=\"-s -w\", strip = true), or pass its data to the task as input", wasm.Thousands(len(b)), wasm.Thousands(lim.ModuleBytes))
+	}
+	if IsComponent(b) {
+		return readComponent(b, lim)
+	}
 	m, err := decode(b, lim)
 	if err != nil {
 		return nil, err
 	}
-	lower.Constants(m)
-	if err := checkMemory(m, lim); err != nil {
-		return nil, err
-	}
-	used := declaredFeatures(m)
-	code, err := measureCode(m, lim, used)
+	info, err := measure(m, lim)
 	if err != nil {
 		return nil, err
 	}
-	info := &Info{Size: len(b), Features: used.names(), Mutates: code.mutates, CompileTime: code.work, Costliest: code.costliest}
-	info.TableElements, err = checkTables(m, code.grown, lim)
-	if err != nil {
-		return nil, err
-	}
+	info.Size = len(b)
 	entries, err := findEntries(m)
 	if err != nil {
 		return nil, err
@@ -147,12 +152,27 @@ func read(b []byte, lim *Limits) (*Info, error) {
 	return info, nil
 }
 
+// measure applies the limits for memory, code and tables.
+func measure(m *wasm.Module, lim *Limits) (*Info, error) {
+	lower.Constants(m)
+	if err := checkMemory(m, lim); err != nil {
+		return nil, err
+	}
+	used := declaredFeatures(m)
+	code, err := measureCode(m, lim, used)
+	if err != nil {
+		return nil, err
+	}
+	info := &Info{Features: used.names(), Mutates: code.mutates, CompileTime: code.work, Costliest: code.costliest}
+	info.TableElements, err = checkTables(m, code.grown, lim)
+	if err != nil {
+		return nil, err
+	}
+	return info, nil
+}
+
 // decode returns a valid module whose imports the host provides.
 func decode(b []byte, lim *Limits) (*wasm.Module, error) {
-	if len(b) > lim.ModuleBytes {
-		return nil, refuse(CodeTooLarge, "", lim.ModuleBytes, "the module is too large: %s bytes, the limit is %s. Strip its debug information (wasm-strip, "+
-			"-ldflags=\"-s -w\", strip = true), or pass its data to the task as input", wasm.Thousands(len(b)), wasm.Thousands(lim.ModuleBytes))
-	}
 	if err := sniff(b); err != nil {
 		return nil, err
 	}
@@ -223,7 +243,6 @@ func (info *Info) addProducers(b []byte) {
 const (
 	CodeEmpty          = "module_empty"           // no bytes
 	CodeNotWasm        = "not_wasm"               // another kind of file
-	CodeComponent      = "module_component"       // a binary of the component model
 	CodeJavaScriptHost = "module_javascript_host" // the module needs a JavaScript host
 	CodeNoEntry        = "module_no_entry"        // neither a command nor a reactor
 	CodeBadEntry       = "module_bad_entry"       // an entry point has the wrong type

@@ -44,7 +44,7 @@ func TestRead_refusesOtherFiles(t *testing.T) {
 	for n := 1; n < 8; n++ {
 		refused(t, head[:n], wasm.CodeTruncated, "send it again")
 	}
-	refused(t, []byte("\x00asm\x0d\x00\x01\x00"), CodeComponent, "wasm32-wasip1", "not wasm32-wasip2")
+	refused(t, []byte("\x00asm\x0d\x00\x01\x00"), CodeNoEntry, "exports no functions")
 	refused(t, []byte("\x00asm\x02\x00\x00\x00"), wasm.CodeInvalid, "version 2")
 	refused(t, bytes.Repeat([]byte{0}, 64<<20+1), CodeTooLarge, "67,108,865", "wasm-strip")
 }

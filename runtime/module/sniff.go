@@ -48,15 +48,15 @@ var sources = []struct {
 	begin, what, advice string
 }{
 	{"(module", "a module in text form (WAT)", "convert it to the binary format first (wat2wasm FILE.wat, or wasm-tools parse)"},
-	{"(component", "a component in text form", "components are not supported; " + buildAdvice},
+	{"(component", "a component in text form", "convert it to the binary format first (wasm-tools parse)"},
 	{"{", "JSON", uploadAdvice},
 	{"[", "JSON", uploadAdvice},
 	{"<", "HTML or XML, perhaps the error page of a failed download", "check the file, and download it again"},
 	{"#!", "a script", uploadAdvice},
 	{"package ", "Go source", "compile it: GOOS=wasip1 GOARCH=wasm go build -o task.wasm"},
 	{"#include", "C or C++ source", "compile it: clang --target=wasm32-wasi --sysroot=/usr -Os -s -o task.wasm FILE"},
-	{"fn ", "Rust source", "compile it: cargo build --release --target wasm32-wasip1"},
-	{"use ", "Rust source", "compile it: cargo build --release --target wasm32-wasip1"},
+	{"fn ", "Rust source", "compile it: cargo build --release --target wasm32-wasip2"},
+	{"use ", "Rust source", "compile it: cargo build --release --target wasm32-wasip2"},
 	{"import ", "JavaScript, TypeScript or Python source", scriptAdvice},
 	{"export ", "JavaScript or TypeScript source", javaScriptAdvice},
 	{"const ", "JavaScript or TypeScript source", javaScriptAdvice},
@@ -93,9 +93,7 @@ func sniff(b []byte) error {
 	case len(b) < 8:
 		return refuse(wasm.CodeTruncated, "", len(b), "the file ends after %d bytes, within its header: it is incomplete, so send it again", len(b))
 	case b[6] == 1 && b[7] == 0:
-		return refuse(CodeComponent, "", 4, "this is a component (component model, WASI preview 2), but only core modules are supported. "+
-			"Build for wasm32-wasip1: Rust --target wasm32-wasip1, not wasm32-wasip2 or cargo component; TinyGo -target=wasip1; C clang --target=wasm32-wasip1; "+
-			"JavaScript: windrow push FILE.js, not jco. wasm-tools component unbundle may show the core module inside")
+		return refuse(wasm.CodeUnsupported, "", 4, "this component has another binary format than that of WASI 0.2: build it again with a current toolchain")
 	case !bytes.Equal(b[4:8], []byte{1, 0, 0, 0}):
 		return refuse(wasm.CodeInvalid, "", 4, "version %d of the binary format is not supported; the version must be 1",
 			uint32(b[4])|uint32(b[5])<<8|uint32(b[6])<<16|uint32(b[7])<<24)

@@ -28,7 +28,7 @@ func (b *blocks) peak() int64 { return b.top - b.lowest }
 
 // canAllocate reports whether files can use n more blocks.
 func (m *memory) canAllocate(n int64) bool {
-	return n <= m.blocks.free+(m.blocks.low-m.size)/blockSize
+	return n <= m.blocks.free+(m.blocks.low-m.size-m.held)/blockSize
 }
 
 // take returns the number of a block of zeros. Call canAllocate first.

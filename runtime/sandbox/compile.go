@@ -128,6 +128,12 @@ func rewriteInput(input []byte, dir string) (*wasm.Module, error) {
 			return nil, err
 		}
 		return m, errors.Join(unwind.Rewrite(m, second), os.WriteFile(filepath.Join(dir, frame.SymbolsFile), symbols, 0o600))
+	case module.IsComponent(input):
+		fused, err := fuseComponent(input, dir)
+		if err != nil {
+			return nil, err
+		}
+		return module.Prepare(fused)
 	}
 	m, err := module.Prepare(input)
 	if err == nil && isLanguage {
@@ -157,6 +163,9 @@ func compileWithOutline(ctx context.Context, rewritten []byte, dir string, guard
 	}
 	e, err := newEngine(ctx, whole, options)
 	if err != nil {
+		return err
+	}
+	if err := e.loadProgram(dir); err != nil {
 		return err
 	}
 	if !slices.Contains(os.Args, frame.ArgLibrary) { // it imports only from its runtime

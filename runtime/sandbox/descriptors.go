@@ -104,9 +104,8 @@ func (t *descriptors) freeSlot() (int, errno) {
 }
 
 func (t *descriptors) release(d *descriptor) {
-	if d.node != nil && !d.node.isDir() {
-		d.node.opened--
-		t.files.drop(d.node)
+	if d.node != nil {
+		t.files.close(d.node)
 	}
 	*d = descriptor{}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	wasi "github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
+	"github.com/windrow-dev/windrow/runtime/component"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
@@ -24,6 +25,8 @@ type engine struct {
 	guarded bool
 	// libraries contains those of a language runtime, by number.
 	libraries []wazero.CompiledModule
+	// program is set if the module is a fused component.
+	program *component.Program
 }
 
 // patchedConfig is the configuration of wazero with the patches in runtime/engine.
@@ -102,6 +105,9 @@ const hostModule = "windrow"
 // link provides the imports: Windrow's functions, and WASI. Of wazero's WASI,
 // only the arguments, the environment, the clocks, random_get and proc_exit remain.
 func (e *engine) link(ctx context.Context, r *runner) error {
+	if e.program != nil {
+		return e.linkComponent(ctx, r)
+	}
 	b := e.rt.NewHostModuleBuilder(wasi.ModuleName)
 	wasi.NewFunctionExporter().ExportFunctions(b)
 	b.NewFunctionBuilder().

@@ -104,6 +104,9 @@ func prepare(load *frame.Load, in *parentReader, out *parentWriter, pages *pages
 	if err != nil {
 		return nil, err
 	}
+	if e.program != nil { // the parent has not seen its code
+		load.Reusable = e.program.Reusable
+	}
 	if !load.Script && (!load.Reactor || !load.Reusable || pages.reserve() != nil) {
 		pages.close()
 		pages = nil
@@ -130,6 +133,9 @@ func loadEngine(ctx context.Context, outline []byte, dir string, guarded bool) (
 	}
 	e, err := newEngine(ctx, wasm.StoredOutline(outline), engineOptions{cacheDir: dir, guarded: guarded, cachedOnly: true})
 	if err != nil {
+		return nil, err
+	}
+	if err := e.loadProgram(dir); err != nil {
 		return nil, err
 	}
 	if err := e.loadLibraries(ctx, dir); err != nil {

@@ -16,6 +16,7 @@ type memory struct {
 	size    int64       // current size of the linear memory in bytes
 	tell    func(int64) // called when the memory of the attempt grows; can be nil
 	used    int64       // bytes that an instance may have written since the last clear
+	held    int64       // bytes in Go's heap that count towards the limit, for a component
 	lent    bool
 	refused bool  // the current attempt was refused more memory
 	shrinks bool  // the next call of Reallocate is from shrink
@@ -24,7 +25,7 @@ type memory struct {
 
 // begin prepares the memory for an attempt with the given limit in bytes.
 func (m *memory) begin(limit int64) error {
-	m.limit, m.refused = limit, false
+	m.limit, m.held, m.refused = limit, 0, false
 	m.clear()
 	m.clearBlocks()
 	err := m.region.reserve(limit)
@@ -34,10 +35,20 @@ func (m *memory) begin(limit int64) error {
 
 // again prepares for an attempt that uses the instance of the previous one.
 func (m *memory) again(limit int64) {
-	m.limit, m.refused = limit, false
+	m.limit, m.held, m.refused = limit, 0, false
 	m.clearBlocks()
 	m.blocks.reset(limit)
 	m.grown()
+}
+
+// hold changes held, and reports whether the attempt is still within its limit.
+func (m *memory) hold(size int64) bool {
+	if size > 0 && m.size+m.held+size > m.blocks.low {
+		m.refused = true
+		return false
+	}
+	m.held += size
+	return true
 }
 
 // clear zeroes the linear memory.
@@ -62,7 +73,7 @@ func (m *memory) Reallocate(size uint64) []byte {
 		return m.region.bytes[:m.size:m.size]
 	}
 	size = max(size, uint64(m.initial))
-	if size > uint64(min(m.limit, m.blocks.low)) {
+	if size+uint64(m.held) > uint64(min(m.limit, m.blocks.low)) {
 		m.refused = true
 		return nil
 	}

@@ -1,6 +1,9 @@
 package sandbox
 
-import "strings"
+import (
+	"strings"
+	"unicode/utf8"
+)
 
 // maxSymlinks limits the symbolic links that one lookup follows, as on Linux.
 const maxSymlinks = 40
@@ -108,17 +111,35 @@ func (f *files) existing(path string) (place, errno) {
 	return p, p.exists()
 }
 
-// resolve looks up the path of a call. fd and path are the positions of their arguments.
-func (t *descriptors) resolve(c wasiCall, fd, path int, mode lookup) (place, errno) {
-	base := t.directory(c.u32(fd))
-	if base == nil {
-		return place{}, errnoBadf
+// location is a path that a guest has passed. An error in it is reported only by its lookup, which keeps errors in Linux's order.
+type location struct {
+	base *node
+	path string
+	err  errno
+}
+
+// checkPath returns an error unless a guest can use a path.
+func checkPath(path string) errno {
+	switch {
+	case len(path) >= maxPath:
+		return errnoNameTooLong
+	case !utf8.ValidString(path):
+		return errnoIlseq
+	case strings.Contains(path, "\x00"):
+		return errnoInval
+	case path == "":
+		return errnoNoEnt
+	case path[0] == '/':
+		return errnoPerm
 	}
-	name, err := c.path(path)
-	if err != success {
-		return place{}, err
+	return success
+}
+
+func (f *files) resolveAt(at location, mode lookup) (place, errno) {
+	if at.err != success {
+		return place{}, at.err
 	}
-	return t.files.resolve(t.files.startOf(base, name), name, mode)
+	return f.resolve(f.startOf(at.base, at.path), at.path, mode)
 }
 
 // startOf returns the directory in which a guest's lookup begins. WASI has no working directory: C, Rust and Go all turn
@@ -139,27 +160,26 @@ func (f *files) startOf(base *node, path string) *node {
 	return tmp.node
 }
 
-// existing is like resolve with the call's first descriptor, but the target must exist.
-func (t *descriptors) existing(c wasiCall, path int, mode lookup) (place, errno) {
-	p, err := t.resolve(c, 0, path, mode)
+// existingAt is like resolveAt, but the target must exist.
+func (f *files) existingAt(at location, mode lookup) (place, errno) {
+	p, err := f.resolveAt(at, mode)
 	if err != success {
 		return p, err
 	}
 	return p, p.exists()
 }
 
-// resolveLink is like resolve for the name of a link. A path with a trailing slash must name an existing directory.
-func (t *descriptors) resolveLink(c wasiCall, fd, path int) (place, errno) {
-	p, err := t.resolve(c, fd, path, followSlash)
+// resolveLink is like resolveAt for the name of a link. A path with a trailing slash must name an existing directory.
+func (f *files) resolveLink(at location) (place, errno) {
+	p, err := f.resolveAt(at, followSlash)
 	if err == success && p.must {
 		err = p.exists()
 	}
 	return p, err
 }
 
-// lookup returns the argument lookupflags, which follows the descriptor in all functions.
-func (c wasiCall) lookup() lookup {
-	if c.u32(1)&1 != 0 {
+func lookupFor(followSymlink bool) lookup {
+	if followSymlink {
 		return followAlways
 	}
 	return followSlash
@@ -173,44 +193,28 @@ const (
 	openTruncate
 )
 
-// openAt takes (fd, lookupflags, path, length, oflags, rights, inherited rights, fdflags, *opened).
-func (t *descriptors) openAt(c wasiCall) errno {
-	mode, oflags, rights := c.lookup(), c.u32(4), c.i64(5)
-	d := descriptor{flags: c.u32(7)}
-	d.reads = rights&rightRead != 0 || rights&rightWrite == 0
-	d.writes = rights&rightWrite != 0 || oflags&(openCreate|openTruncate) != 0
+func (f *files) openAt(at location, mode lookup, oflags uint32, writes bool) (*node, errno) {
 	switch {
-	case t.regular(c.u32(0)) != nil:
-		return errnoNotDir
-	case d.flags&^(flagAppend|flagNonblock) != 0:
-		return errnoNotSup
 	case oflags&openDirectory != 0 && oflags != openDirectory:
-		return errnoInval
+		return nil, errnoInval
 	case oflags&openCreate != 0 && oflags&openExclusive != 0:
 		mode = followNever | refuseSlash
 	case oflags&openCreate != 0:
 		mode |= refuseSlash
 	}
-	fd, err := t.freeSlot()
+	p, err := f.resolveAt(at, mode)
 	if err != success {
-		return err
+		return nil, err
 	}
-	p, err := t.resolve(c, 0, 2, mode)
-	if err != success {
-		return err
+	return f.open(p, oflags, writes)
+}
+
+// close ends the use of a node by a descriptor.
+func (f *files) close(n *node) {
+	if !n.isDir() {
+		n.opened--
+		f.drop(n)
 	}
-	d.node, err = t.files.open(p, oflags, d.writes)
-	if err != success {
-		return err
-	}
-	if d.node.isDir() {
-		d.flags = 0
-	} else {
-		d.node.opened++
-	}
-	t.table[fd] = d
-	c.put32(8, fd)
-	return success
 }
 
 // open returns the node at a place, after creating or truncating it as the flags ask.
@@ -238,40 +242,20 @@ func (f *files) open(p place, oflags uint32, writes bool) (*node, errno) {
 	return p.node, success
 }
 
-// statAt takes (fd, lookupflags, path, length, *filestat).
-func (t *descriptors) statAt(c wasiCall) errno {
-	p, err := t.existing(c, 2, c.lookup())
-	if err == success {
-		t.putFilestat(c.result(4, filestatSize), p.node)
-	}
-	return err
-}
-
-// setTimesAt takes (fd, lookupflags, path, length, atime, mtime, fstflags).
-func (t *descriptors) setTimesAt(c wasiCall) errno {
-	p, err := t.existing(c, 2, c.lookup())
-	if err != success {
-		return err
-	}
-	return t.files.setTimes(p.node, c.i64(4), c.i64(5), c.u32(6))
-}
-
-// mkdirAt takes (fd, path, length).
-func (t *descriptors) mkdirAt(c wasiCall) errno {
-	p, err := t.resolve(c, 0, 1, followNever)
+func (f *files) mkdirAt(at location) errno {
+	p, err := f.resolveAt(at, followNever)
 	if err != success {
 		return err
 	}
 	if p.node != nil {
 		return errnoExist
 	}
-	_, err = t.files.create(p, kindDirectory)
+	_, err = f.create(p, kindDirectory)
 	return err
 }
 
-// rmdirAt takes (fd, path, length).
-func (t *descriptors) rmdirAt(c wasiCall) errno {
-	p, err := t.existing(c, 1, followNever)
+func (f *files) rmdirAt(at location) errno {
+	p, err := f.existingAt(at, followNever)
 	switch {
 	case err != success:
 		return err
@@ -282,80 +266,61 @@ func (t *descriptors) rmdirAt(c wasiCall) errno {
 	case len(p.node.entries) > 0:
 		return errnoNotEmpty
 	}
-	t.files.remove(p)
+	f.remove(p)
 	return success
 }
 
-// unlinkAt takes (fd, path, length).
-func (t *descriptors) unlinkAt(c wasiCall) errno {
-	p, err := t.existing(c, 1, followSlash)
+func (f *files) unlinkAt(at location) errno {
+	p, err := f.existingAt(at, followSlash)
 	if err != success {
 		return err
 	}
 	if p.node.isDir() {
 		return errnoIsDir
 	}
-	t.files.remove(p)
+	f.remove(p)
 	return success
 }
 
-// linkAt takes (fd, lookupflags, path, length, new fd, new path, length).
-func (t *descriptors) linkAt(c wasiCall) errno {
-	if c.lookup() == followAlways {
-		return errnoInval
-	}
-	if t.directory(c.u32(4)) == nil {
-		return errnoBadf
-	}
-	from, err := t.resolveLink(c, 0, 2)
+func (f *files) linkAt(source, target location) errno {
+	from, err := f.resolveLink(source)
 	if err != success {
 		return err
 	}
-	to, err := t.resolveLink(c, 4, 5)
+	to, err := f.resolveLink(target)
 	if err != success {
 		return err
 	}
-	return t.files.hardLink(from, to)
+	return f.hardLink(from, to)
 }
 
-// symlinkAt takes (target, length, fd, path, length).
-func (t *descriptors) symlinkAt(c wasiCall) errno {
-	target, err := c.path(0)
+func (f *files) symlinkAt(target string, at location) errno {
+	p, err := f.resolveLink(at)
 	if err != success {
 		return err
 	}
-	p, err := t.resolveLink(c, 2, 3)
-	if err != success {
-		return err
-	}
-	return t.files.symlink(target, p)
+	return f.symlink(target, p)
 }
 
-// readlinkAt takes (fd, path, length, buffer, length, *used). It truncates a target that does not fit.
-func (t *descriptors) readlinkAt(c wasiCall) errno {
-	p, err := t.existing(c, 1, followSlash)
+func (f *files) readlinkAt(at location) (string, errno) {
+	p, err := f.existingAt(at, followSlash)
 	if err != success {
-		return err
+		return "", err
 	}
 	if p.node.kind != kindSymlink {
-		return errnoInval
+		return "", errnoInval
 	}
-	c.put32(5, t.files.read(p.node, c.buffer(3), 0))
-	return success
+	return f.target(p.node), success
 }
 
-// renameAt takes (fd, path, length, new fd, new path, length).
-func (t *descriptors) renameAt(c wasiCall) errno {
-	if t.directory(c.u32(3)) == nil {
-		return errnoBadf
-	}
-	from, err := t.resolve(c, 0, 1, followNever)
+func (f *files) renameAt(source, target location) errno {
+	from, err := f.resolveAt(source, followNever)
 	if err != success {
 		return err
 	}
-	to, err := t.resolve(c, 3, 4, followNever)
+	to, err := f.resolveAt(target, followNever)
 	if err != success {
 		return err
 	}
-	return t.files.rename(from, to)
+	return f.rename(from, to)
 }

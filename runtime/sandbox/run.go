@@ -57,7 +57,8 @@ type runner struct {
 	entries      entries
 	threads      threads
 	linked       libraries
-	text         []byte // buffer for envelope
+	component    *componentGuest // nil for a core module
+	text         []byte          // buffer for envelope
 }
 
 // Environment variables of the guest.
@@ -344,6 +345,11 @@ func (r *runner) call(mod api.Module) (err error) {
 			}
 		}
 	}()
+	if r.component != nil {
+		if err := r.component.begin(mod); err != nil {
+			return err
+		}
+	}
 	if r.image.mod != mod && r.starts {
 		if _, err := mod.ExportedFunction(module.StartExport).Call(r.ctx); err != nil {
 			return err
@@ -356,6 +362,8 @@ func (r *runner) call(mod api.Module) (err error) {
 		return r.callReactor(mod, "windrow_describe")
 	case r.reactor:
 		return r.callReactor(mod, "windrow_run")
+	case r.component != nil:
+		return r.withFiles(func() error { return r.applyExitCodes(r.component.runMain()) })
 	}
 	start := mod.ExportedFunction("_start")
 	if start == nil {
@@ -422,13 +430,17 @@ func (r *runner) prepare(mod api.Module) error {
 	}
 	r.continuation.initialized()
 	if wanted != 0 && r.image.pages != nil {
-		r.image.capture(mod, &r.memory, !r.log.used && len(r.stdout.b) == 0 && r.descriptors.pristine())
+		quiet := !r.log.used && len(r.stdout.b) == 0 && r.descriptors.pristine()
+		r.image.capture(mod, &r.memory, quiet && (r.component == nil || r.component.Capture()))
 	}
 	return nil
 }
 
 // enter calls a function of the guest that returns 0 on success.
 func (r *runner) enter(mod api.Module, entry string) error {
+	if r.component != nil {
+		return r.component.enter()
+	}
 	fn, err := r.entries.find(mod, entry)
 	if err != nil {
 		return err
@@ -470,6 +482,8 @@ func (r *runner) classifyExit(res *frame.Result, err error) {
 		res.Exit, res.Message = frame.ExitDiverged, []byte(divergence(err))
 	case errors.Is(err, errOutput):
 		res.Exit = frame.ExitOutput
+	case errors.As(err, new(errInvalidOutput)):
+		res.Exit, res.Message = frame.ExitInvalidOutput, []byte(err.Error())
 	case errors.As(err, &missing):
 		res.Exit, res.Message = frame.ExitUnavailable, []byte(err.Error())
 	case errors.As(err, &exit):

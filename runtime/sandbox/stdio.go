@@ -66,11 +66,16 @@ func (o *output) Write(p []byte) (int, error) {
 	if o.log != nil {
 		return o.log.Write(p)
 	}
+	o.add(p)
+	return len(p), nil
+}
+
+// add appends to the collected output.
+func (o *output) add(p []byte) {
 	if int64(len(o.b))+int64(len(p)) > o.max {
 		panic(errOutput)
 	}
 	o.b = append(o.b, p...)
-	return len(p), nil
 }
 
 // set replaces the collected output.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
@@ -161,15 +159,5 @@ func (c wasiCall) path(i int) (string, errno) {
 		return "", errnoNameTooLong
 	}
 	path := string(c.buffer(i))
-	switch {
-	case !utf8.ValidString(path):
-		return "", errnoIlseq
-	case strings.Contains(path, "\x00"):
-		return "", errnoInval
-	case path == "":
-		return "", errnoNoEnt
-	case path[0] == '/':
-		return "", errnoPerm
-	}
-	return path, success
+	return path, checkPath(path)
 }

@@ -241,13 +241,13 @@ func read(b []byte, limits module.Limits) (host.Module, wire.Module, error) {
 	if err != nil {
 		return host.Module{}, wire.Module{}, err
 	}
-	return host.Module{Kind: string(info.Kind), Reusable: info.Mutates == module.Mutations{}}, describeInfo(info), nil
+	return host.Module{Kind: string(info.Kind), Reusable: info.Mutates == module.Mutations{}, HasMain: info.HasMain}, describeInfo(info), nil
 }
 
 func describeInfo(info *module.Info) wire.Module {
 	const page = 64 << 10
 	out := wire.Module{
-		Kind: string(info.Kind), Workflows: []wire.ModuleWorkflow{},
+		Kind: string(info.Kind), Component: info.Component, Workflows: []wire.ModuleWorkflow{},
 		Language: info.Language, Toolchain: info.Toolchain, Features: info.Features,
 		MemoryMin: wire.Size(info.MemoryMin) * page,
 	}
@@ -255,7 +255,7 @@ func describeInfo(info *module.Info) wire.Module {
 		out.MemoryMax = wire.Size(info.MemoryMax) * page
 	}
 	for _, i := range info.Imports {
-		out.Imports = append(out.Imports, i.Module+"."+i.Name)
+		out.Imports = append(out.Imports, i.String())
 	}
 	return out
 }

@@ -23,6 +23,9 @@ const (
 
 // attempt converts an assignment for the host.
 func attempt(a *workerproto.Assignment, m host.Module, p *queue.Payload) (*host.Attempt, error) {
+	if m.HasMain && a.Spec.Task == queue.MainTask {
+		m.Kind = host.KindCommand
+	}
 	input, err := inputOf(m.Kind, a, p)
 	if err != nil {
 		return nil, err

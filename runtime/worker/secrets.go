@@ -135,6 +135,9 @@ func (j *job) removeSecrets(o *queue.Outcome) {
 	secrets.Mask(o.Log)
 	if e := o.Error; e != nil {
 		e.Message, e.Trace = secrets.Masked(e.Message), secrets.Masked(e.Trace)
+		if secrets.Contains([]byte(e.Value)) {
+			e.Value = ""
+		}
 		if !e.IsFromOutside() { // the guest has chosen the type
 			e.Type = secrets.Masked(e.Type)
 		}

@@ -12,6 +12,8 @@ type Module struct {
 	Tasks     []ModuleTask     `json:"tasks"`
 	Workflows []ModuleWorkflow `json:"workflows"`
 	Schedules []ModuleWorkflow `json:"schedules,omitempty"`
+	// Component is set for a WebAssembly component.
+	Component bool `json:"component,omitempty"`
 	// Warnings lists lines of the code that behave differently in a sandbox, such as
 	// "job.py:12: …".
 	Warnings []string `json:"warnings,omitempty"`

@@ -147,7 +147,7 @@ type Error struct {
 	// Reason is a stable code for the exact cause, such as "replacement_failed". Only errors
 	// that the cluster itself finds can have one.
 	Reason string `json:"reason,omitempty"`
-	// Details is an object with the values that belong to the reason.
+	// Details is an object with the values that belong to the reason. If a component's function has returned an err, "value" has it.
 	Details  json.RawMessage `json:"details,omitempty"`
 	ExitCode int32           `json:"exit_code,omitempty"`
 	Trace    string          `json:"trace,omitempty"`

@@ -138,7 +138,7 @@ func TestBadModules(t *testing.T) {
 		{"gzip without saying so", bytes.NewReader(bomb.Bytes()), "", 422, "invalid_module", []string{"gzip"}},
 		{"gzip bomb", bytes.NewReader(bomb.Bytes()), "Content-Encoding: gzip", 413, "too_large", nil},
 		{"without a length, and too much", zeros(giant), "", 413, "too_large", nil},
-		{"component", strings.NewReader("\x00asm\x0d\x00\x01\x00"), "", 422, "invalid_module", []string{"wasm32-wasip1"}},
+		{"component", strings.NewReader("\x00asm\x0d\x00\x01\x00"), "", 422, "invalid_module", []string{"exports no functions"}},
 		{"go for JavaScript", bytes.NewReader(importing("gojs", "runtime.wasmExit")), "", 422, "invalid_module", []string{"GOOS=wasip1"}},
 		{"wasm-bindgen", bytes.NewReader(importing("__wbindgen_placeholder__", "x")), "", 422, "invalid_module", []string{"wasm32-wasip1"}},
 		{"an import of nobody", bytes.NewReader(importing("env", "magic")), "", 422, "invalid_module", []string{"env.magic"}},

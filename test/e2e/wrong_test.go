@@ -38,7 +38,6 @@ var wrongModules = []wrong{
 		goFile("package main\n\n//go:wasmimport env magic\nfunc magic()\n\nfunc main() { magic() }\n", wasip1), "module_unknown_import", []string{"env.magic", "link the library", "//go:wasmimport"}},
 	{"a host function that does not exist", raw(importing("windrow", "http_get")), "module_unknown_import", []string{"windrow has call, read"}},
 	{"Rust with wasm-bindgen, wasm-pack", raw(importing("__wbindgen_placeholder__", "__wbindgen_throw")), "module_javascript_host", []string{"--target wasm32-wasip1"}},
-	{"a component, WASI preview 2 (`wasm32-wasip2`, jco)", raw([]byte("\x00asm\x0d\x00\x01\x00")), "module_component", []string{"--target wasm32-wasip1"}},
 	{"Emscripten", raw(importing("env", "emscripten_memcpy_js")), "module_javascript_host", []string{"wasi-sdk", "-sSTANDALONE_WASM"}},
 	{"AssemblyScript without the WASI shim", raw(importing("env", "abort")), "module_javascript_host", []string{"wasi-shim"}},
 	{"a library: no entry point", raw(exporting("add")), "module_no_entry", []string{"It exports add, memory", "main function"}},

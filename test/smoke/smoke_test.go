@@ -1,6 +1,7 @@
 package smoke
 
 import (
+	"bytes"
 	"encoding/json"
 	"testing"
 
@@ -38,6 +39,9 @@ func TestCluster_finishesAcceptedWorkWithoutItsLeader(t *testing.T) {
 	testnode.Push(t, client, guests.Echo)
 	push(t, client, "py", "doubles.py", python)
 	push(t, client, "js", "squares.js", javascript)
+	if _, _, err := client.Modules.Push(t.Context(), "wit", bytes.NewReader(guests.Component("square"))); err != nil {
+		t.Fatal(err)
+	}
 
 	// All work waits in the queue when the leader dies.
 	if _, err := client.Queues.Pause(t.Context(), "default"); err != nil {
@@ -46,6 +50,7 @@ func TestCluster_finishesAcceptedWorkWithoutItsLeader(t *testing.T) {
 	calls := []wire.Call{
 		{Task: "echo.main", Input: json.RawMessage(`36`)},
 		{Task: "py.double", Args: json.RawMessage(`[18]`)},
+		{Task: "wit.square", Args: json.RawMessage(`[6]`)},
 		{Task: "js.square", Args: json.RawMessage(`[6]`)},
 	}
 	ids, err := client.Tasks.SubmitBatch(t.Context(), calls)

@@ -64,6 +64,7 @@ nav:
           - guides/python-performance.md
           - guides/javascript.md
           - guides/go.md
+          - guides/rust.md
           - guides/modules.md
           - guides/files.md
           - guides/connections.md
@@ -112,6 +113,7 @@ nav:
       - reference/expressions.md
       - reference/events.md
       - reference/metrics.md
+      - reference/components.md
       - reference/abi.md
   - Design:
       - design/comparison.md

@@ -149,7 +149,7 @@ func failedRun(c *Child, what string) *Decision {
 		if c.Error.Message != "" {
 			e.Message += ": " + c.Error.Message
 		}
-		e.ExitCode, e.Trace = c.Error.ExitCode, c.Error.Trace
+		e.ExitCode, e.Trace, e.Value = c.Error.ExitCode, c.Error.Trace, c.Error.Value
 	}
 	return &Decision{Outcome: &queue.Outcome{Error: e}}
 }

@@ -392,6 +392,6 @@ func (q *evaluation) itemError(items []item, failures []int) (first *queue.Error
 
 // withTrace adds the exit code and the trace of a task's error to that of its node.
 func withTrace(node, task *queue.Error) *queue.Error {
-	node.ExitCode, node.Trace = task.ExitCode, task.Trace
+	node.ExitCode, node.Trace, node.Value = task.ExitCode, task.Trace, task.Value
 	return node
 }

@@ -40,6 +40,7 @@ type devSession struct {
 	path, name string
 	call       func() (wire.Call, error) // nil if no task should run
 	files      callargs.Files            // of that call
+	access     accessFlags
 	logs, raw  bool
 	noBrowser  bool
 	log        *moduleLog // nil with --once, or without logs
@@ -66,8 +67,8 @@ If no local node is running, the command starts one, with its data in ./windrow-
 opens the web UI, and shows what the module's tasks print.
 
 A Go module that uses the SDK is built as a reactor, any other Go program as a
-command. A folder without a Go program is built by its build.sh, which gets the output
-file as its argument. After an error, the command waits for the next change. With
+command. Any other folder is built by its build.sh, which gets the output file as its
+argument, or else by Cargo. After an error, the command waits for the next change. With
 --once, build and run once, and exit like task run.`,
 		Example: `  windrow dev job.py
   windrow dev --task greet --input '{"name": "you"}'
@@ -99,6 +100,7 @@ file as its argument. After an error, the command waits for the next change. Wit
 	}
 	cmd.Flags().StringVar(&d.name, "name", "", "`NAME` of the module (default: the name of the project, folder or file)")
 	cmd.Flags().StringVar(&task, "task", "", "run this `TASK` of the module after each upload")
+	d.access.add(cmd)
 	cmd.Flags().BoolVar(&once, "once", false, "build, upload and run once")
 	cmd.Flags().BoolVar(&d.noBrowser, "no-browser", false, "do not open the web UI")
 	cmd.Flags().BoolVar(&d.logs, "logs", true, "print the logs of the module's tasks to stderr")
@@ -201,7 +203,7 @@ func (d *devSession) round(ctx context.Context) error {
 	}
 	defer c.Close()
 	built := time.Since(begun)
-	m, created, err := loader.Upload(ctx, d.group.app, d.client, c, d.name)
+	m, created, err := loader.Upload(ctx, d.group.app, d.client, c, d.name, d.access.options()...)
 	if err != nil {
 		return err
 	}
@@ -475,7 +477,8 @@ func snapshot(dir string) map[string]stamp {
 		name := filepath.Base(path)
 		isDotFile := strings.HasPrefix(name, ".") && name != ".airflowignore"
 		isGenerated := name == "node_modules" || name == "__pycache__" || name == fileset.NodeData
-		hidden := path != dir && (isDotFile || isGenerated)
+		isOfCargo := (name == "target" || name == "Cargo.lock") && loader.HasFile(filepath.Dir(path), "Cargo.toml")
+		hidden := path != dir && (isDotFile || isGenerated || isOfCargo)
 		switch {
 		case err != nil:
 			return nil //nolint:nilerr // see above

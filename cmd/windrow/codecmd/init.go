@@ -17,6 +17,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
 	windrow "github.com/windrow-dev/windrow/sdk"
 	javascript "github.com/windrow-dev/windrow/sdk/javascript/tasks"
+	"github.com/windrow-dev/windrow/sdk/wit"
 )
 
 // templates contains the files of new projects by language. Their names end
@@ -35,16 +36,16 @@ func (g *Group) InitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init NAME",
 		Short: "Create a new module project",
-		Long: `Create a folder NAME with a task module. The templates for Python, JavaScript and Go have
-two tasks and their tests. The JavaScript and Go templates include a copy of the SDK. The C
-template is one program without an SDK, and a script that builds it with clang. NAME can be
-a path; its last part is the module's name. The folder must be new or empty.`,
+		Long: `Create a folder NAME with a task module. The templates for Python, JavaScript, Go and Rust
+have two tasks and their tests. The JavaScript and Go templates include a copy of the SDK.
+The C template is one program without an SDK, and a script that builds it with clang. NAME
+can be a path; its last part is the module's name. The folder must be new or empty.`,
 		Example: "  windrow init hello\n  windrow init jobs/mail --lang go\n  windrow init counter --lang c",
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			next, ok := firstSteps[lang]
 			if !ok {
-				return cli.Usagef("--lang %s: use python, javascript, go or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
+				return cli.Usagef("--lang %s: use python, javascript, go, rust or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
 					"see docs/guides/modules.md", lang)
 			}
 			dir := filepath.Clean(args[0])
@@ -62,8 +63,8 @@ a path; its last part is the module's name. The folder must be new or empty.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, javascript, go or c")
-	cli.Complete(cmd, "lang", "python", "javascript", "go", "c")
+	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, javascript, go, rust or c")
+	cli.Complete(cmd, "lang", "python", "javascript", "go", "rust", "c")
 	return cmd
 }
 
@@ -72,6 +73,7 @@ var firstSteps = map[string]string{
 	"python":     "  python3 -m unittest\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"javascript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"go":         "  go test .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"rust":       "  rustup target add wasm32-wasip2\n  cargo test\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"c":          "  ./build.sh\n  windrow dev --task main --raw 'one two three'\n",
 }
 
@@ -145,24 +147,26 @@ func inGoWorkspace(dir string) bool {
 func projectFiles(name, lang string) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	from := path.Join("template", lang)
-	list, err := templates.ReadDir(from)
-	if err != nil {
-		return nil, fmt.Errorf("read the template: %w", err)
-	}
-	for _, e := range list {
-		text, err := templates.ReadFile(path.Join(from, e.Name()))
-		if err != nil {
-			return nil, fmt.Errorf("read the template: %w", err)
+	err := fs.WalkDir(templates, from, func(file string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
 		}
-		to := strings.TrimSuffix(e.Name(), ".txt")
+		to := strings.TrimSuffix(strings.TrimPrefix(file, from+"/"), ".txt")
 		if to == "gitignore" {
 			to = ".gitignore"
 		}
+		text, err := templates.ReadFile(file)
 		files[to] = []byte(strings.ReplaceAll(string(text), "PROJECT", name))
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the template: %w", err)
 	}
 	switch lang {
 	case "go":
 		err = addSDK(files, sdkFolder, windrow.GuestSource())
+	case "rust":
+		files["wit/deps/windrow/task.wit"] = []byte(wit.Task)
 	case "javascript":
 		err = addSDK(files, "", javascript.Files)
 	}

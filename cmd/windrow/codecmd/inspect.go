@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +14,7 @@ import (
 	"github.com/windrow-dev/windrow/cmd/windrow/cli"
 	"github.com/windrow-dev/windrow/cmd/windrow/loader"
 	"github.com/windrow-dev/windrow/cmd/windrow/terminal"
+	"github.com/windrow-dev/windrow/runtime/component"
 	"github.com/windrow-dev/windrow/runtime/module"
 	archive "github.com/windrow-dev/windrow/runtime/source"
 )
@@ -59,7 +62,7 @@ a NAME to download the module from the cluster.`,
 			if archive.Is(wasm) {
 				return g.inspectSource(args[0], wasm)
 			}
-			info, err := module.Read(wasm, module.Limits{})
+			info, err := readWasm(wasm)
 			if err != nil {
 				return &loader.RejectedError{Err: err}
 			}
@@ -69,6 +72,28 @@ a NAME to download the module from the cluster.`,
 	}
 	cmd.Flags().Uint32Var(&version, "version", 0, "version `N` of module NAME (default: the latest)")
 	return cmd
+}
+
+// readWasm validates a module or a component. The exports of a component are its tasks.
+func readWasm(wasm []byte) (*module.Info, error) {
+	outer, err := module.Read(wasm, module.Limits{})
+	if err != nil || !outer.Component {
+		return outer, err
+	}
+	built, err := component.Build(wasm, module.Limits{})
+	if err != nil {
+		return nil, err
+	}
+	info := built.Info
+	info.Kind, info.Size, info.Language, info.Toolchain = outer.Kind, outer.Size, outer.Language, outer.Toolchain
+	info.Imports, info.Exports, info.Features = outer.Imports, nil, append(info.Features, "component-model")
+	if built.Main != nil {
+		info.Exports = append(info.Exports, module.Export{Name: "main", Kind: "command"})
+	}
+	for _, name := range slices.Sorted(maps.Keys(built.Tasks)) {
+		info.Exports = append(info.Exports, module.Export{Name: name, Kind: "task"})
+	}
+	return info, nil
 }
 
 // moduleBytes reads a local file or downloads the module with the given name.
@@ -109,7 +134,7 @@ func inspect(name string, wasm []byte, info *module.Info) *inspection {
 		v.MemoryMax = uint64(info.MemoryMax) * page
 	}
 	for _, i := range info.Imports {
-		v.Imports = append(v.Imports, inspectedName{i.Module + "." + i.Name, i.Type})
+		v.Imports = append(v.Imports, inspectedName{i.String(), i.Type})
 	}
 	for _, e := range info.Exports {
 		kind := e.Type

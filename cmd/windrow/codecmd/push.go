@@ -32,6 +32,7 @@ func New(app *cli.App) *Group { return &Group{app: app} }
 type push struct {
 	path, name string
 	argv       []string
+	access     accessFlags
 	upgrade    bool
 	runScript  bool
 	dryRun     bool
@@ -39,6 +40,7 @@ type push struct {
 
 func (p *push) flags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&p.argv, "argv", nil, "default argument `ARG` of a command module's program; repeatable")
+	p.access.add(cmd)
 	cmd.Flags().BoolVar(&p.upgrade, "upgrade", false, "install the newest versions of the dependencies")
 	cmd.Flags().BoolVar(&p.runScript, "run-build-script", false, "run the build.sh of the folder on this machine")
 	cmd.Flags().BoolVar(&p.dryRun, "dry-run", false, "only check the code, and show what would change")
@@ -60,8 +62,9 @@ A .yaml, .yml or .json file is a workflow definition. The workflow is named afte
 A Python file can import the files next to it, and lists its dependencies in an inline
 "# /// script" block. A folder lists them in requirements.txt or pyproject.toml. Your uv or
 pip installs them as WebAssembly wheels, and none of their code runs on this machine unless
-you name a package with --build. A Go project is compiled first. A folder with a build.sh
-is built only if you add --run-build-script.
+you name a package with --build. A Go or Rust project is compiled first, and Cargo runs its
+build scripts and macros on this machine. A folder with a build.sh is built only if you add
+--run-build-script.
 
 A name such as proj.celery:app is a Celery application in the current folder, as for
 "celery -A". The module is named after its top-level package.
@@ -97,7 +100,7 @@ func (g *Group) push(ctx context.Context, p *push) (err error) {
 	case !cli.ModuleNamePattern.MatchString(name):
 		return cli.Usagef("%q is not a valid module name: set one with --name. %s", name, cli.ModuleNameRule)
 	}
-	if loader.NeedsCompiler(p.path) && !loader.HasFile(p.path, "*.go") && !p.runScript {
+	if loader.NeedsCompiler(p.path) && !loader.HasFile(p.path, "*.go") && loader.HasFile(p.path, loader.BuildScript) && !p.runScript {
 		return cli.Usagef("%s would run on this machine, with your permissions: add --run-build-script if you trust it", filepath.Join(p.path, loader.BuildScript))
 	}
 	var tmp string
@@ -118,7 +121,7 @@ func (g *Group) push(ctx context.Context, p *push) (err error) {
 	}
 	var done func()
 	c.Reader, done = terminal.WatchUpload(c.Reader, p.path, g.app.Err, g.app.ErrScreen.Terminal && !g.app.JSON())
-	var options []windrow.PushOption
+	options := p.access.options()
 	if len(p.argv) > 0 {
 		options = append(options, windrow.DefaultArgv(p.argv...))
 	}

@@ -26,6 +26,9 @@ func build(ctx context.Context, dir, out string, errs io.Writer) (string, error)
 	if HasFile(dir, "*.go") {
 		return buildGo(ctx, dir, out, errs)
 	}
+	if !HasFile(dir, BuildScript) {
+		return buildRust(ctx, dir, errs)
+	}
 	cmd := exec.CommandContext(ctx, filepath.Join(dir, BuildScript), out)
 	cmd.Dir = dir
 	cmd.Stdout = errs
@@ -79,10 +82,15 @@ func buildGo(ctx context.Context, dir, out string, errs io.Writer) (string, erro
 
 // toolchain runs the go command for Wasm and returns its output.
 func toolchain(ctx context.Context, dir string, errs io.Writer, args ...string) (string, error) {
-	var stdout strings.Builder
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	return runCompiler(ctx, cmd, dir, errs)
+}
+
+// runCompiler runs a command in a folder and returns its output.
+func runCompiler(ctx context.Context, cmd *exec.Cmd, dir string, errs io.Writer) (string, error) {
+	var stdout strings.Builder
+	cmd.Dir = dir
 	cmd.Stdout, cmd.Stderr = &stdout, errs
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
@@ -93,7 +101,7 @@ func toolchain(ctx context.Context, dir string, errs io.Writer, args ...string) 
 	case errors.As(err, &failed):
 		return "", &buildFailed{dir: dir}
 	case err != nil:
-		return "", fmt.Errorf("go %s: %w", args[0], err)
+		return "", fmt.Errorf("%s %s: %w", cmd.Args[0], cmd.Args[1], err)
 	}
 	return stdout.String(), nil
 }

@@ -44,7 +44,7 @@ type Options struct {
 }
 
 // Open opens a Wasm file, or packs source code with its dependencies. A
-// folder with a program in Go or C is compiled.
+// folder with a program in Go, Rust or C is compiled.
 func Open(ctx context.Context, a *cli.App, path string, o Options) (*Code, error) {
 	if path == "-" {
 		return &Code{Reader: a.In, Path: path, Close: func() {}}, nil
@@ -84,7 +84,7 @@ func Open(ctx context.Context, a *cli.App, path string, o Options) (*Code, error
 // compile to Wasm.
 func NeedsCompiler(dir string) bool {
 	scripted := HasFile(dir, "pyproject.toml") || HasFile(dir, "requirements.txt") || HasFile(dir, "package.json")
-	return HasFile(dir, "*.go") || HasFile(dir, BuildScript) && !scripted
+	return HasFile(dir, "*.go") || (HasFile(dir, BuildScript) || HasFile(dir, "Cargo.toml") && !HasFile(dir, "tasks.py")) && !scripted
 }
 
 // Upload uploads code as a module, with the commit of its repository. It prints the warnings and import errors.
@@ -96,10 +96,11 @@ func Upload(ctx context.Context, a *cli.App, client *windrow.Client, c *Code, na
 	if err != nil {
 		return nil, false, err
 	}
-	if c.Script != nil {
-		for _, warning := range m.Warnings {
-			a.Note(c.Script.LocalPaths(warning))
+	for _, warning := range m.Warnings {
+		if c.Script != nil {
+			warning = c.Script.LocalPaths(warning)
 		}
+		a.Note(warning)
 	}
 	if len(m.ImportErrors) > 0 {
 		lines := terminal.IndentLines(strings.Split(ImportErrors(m, c.Script), "\n"))

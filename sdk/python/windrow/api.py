@@ -238,7 +238,7 @@ class Error(_Error, total=False):
     reason: str
     """`reason` is a stable code for the exact cause, such as `replacement_failed`. Only errors that the cluster itself finds can have one."""
     details: Any
-    """`details` is an object with the values that belong to the reason."""
+    """`details` is an object with the values that belong to the reason. If a component's function has returned an err, `value` has it."""
     exit_code: int
     trace: str
     expected: bool

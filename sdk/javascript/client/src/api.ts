@@ -605,7 +605,7 @@ export interface Error {
   message: string;
   /** `reason` is a stable code for the exact cause, such as "replacement_failed". Only errors that the cluster itself finds can have one. */
   reason?: string;
-  /** `details` is an object with the values that belong to the reason. */
+  /** `details` is an object with the values that belong to the reason. If a component's function has returned an err, "value" has it. */
   details?: unknown;
   exit_code?: number;
   trace?: string;
@@ -888,6 +888,8 @@ export interface Module {
   tasks: ModuleTask[];
   workflows: ModuleWorkflow[];
   schedules?: ModuleWorkflow[];
+  /** `component` is set for a WebAssembly component. */
+  component?: boolean;
   /** `warnings` lists lines of the code that behave differently in a sandbox, such as "job.py:12: …". */
   warnings?: string[];
   /** `import_errors` lists the files of a DAG folder that are broken. The module contains the workflows of all other files. */

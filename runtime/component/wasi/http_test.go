@@ -1,0 +1,131 @@
+package wasi
+
+import (
+	"encoding/binary"
+	"strings"
+	"testing"
+
+	"github.com/windrow-dev/windrow/runtime/component/canon"
+	"github.com/windrow-dev/windrow/sdk/abi"
+)
+
+// slowPeer is a System whose only stream moves a few bytes at a time, and nothing at every other call.
+type slowPeer struct {
+	System
+	piece          int
+	response, sent []byte
+	stalls, closed bool
+	held           int64
+}
+
+func (p *slowPeer) Charge(n int64) { p.held += n }
+
+func (p *slowPeer) Call(op int32, arg []byte) (answer []byte, code int64) {
+	switch op {
+	case abi.OpConnect:
+		return []byte{1, 0, 0, 0, abi.StreamSecure, 0, 0, 0}, 0
+	case abi.OpTrySend:
+		n := min(p.piece, len(arg)-4)
+		p.sent = append(p.sent, arg[4:][:n]...)
+		return binary.LittleEndian.AppendUint32(nil, uint32(n)), 0
+	case abi.OpReceive:
+		if p.stalls = !p.stalls; p.stalls {
+			return nil, abi.CodeAgain
+		}
+		n := min(p.piece, len(p.response))
+		answer, p.response = p.response[:n], p.response[n:]
+	case abi.OpClose:
+		p.closed = true
+	}
+	return answer, 0
+}
+
+func newRequest(h *Host, m method) canon.Own[*outgoingRequest] {
+	r := &outgoingRequest{method: m, authority: canon.Some("a"), path: canon.Some("/")}
+	r.headers = &fields{host: h}
+	return canon.Own[*outgoingRequest]{Value: r}
+}
+
+// get returns the body of a response, followed by its error.
+func get(t *testing.T, response string, piece int) (text string) {
+	peer := &slowPeer{piece: piece, response: []byte(response)}
+	h := NewHost(peer, nil)
+	future, _ := h.handle(newRequest(h, method{Get: true}), none[canon.Own[*requestOptions]]())
+	in := &inputStream{stream: stream{host: h}, source: future.exchange}
+	b, err := in.blockingRead(chunkSize)
+	for ; err == nil; b, err = in.blockingRead(chunkSize) {
+		text += string(b)
+	}
+	if !err.Closed {
+		text += " " + err.LastOperationFailed.cause.Error()
+	}
+	future.Drop()
+	h.await(eventFunc(func(*waitSet) bool { return h.unsent() == 0 }))
+	if peer.held != 0 || !peer.closed {
+		t.Errorf("%d bytes are still held; closed: %v", peer.held, peer.closed)
+	}
+	return text
+}
+
+const okLine, chunked = "HTTP/1.1 200 OK\r\n", "transfer-encoding: chunked\r\n\r\n"
+
+var responses = map[string]string{
+	okLine + "Content-Length: 2\r\n\r\nabc":                       "ab",
+	okLine + "Content-Length: 4\r\n\r\nabc":                       "abc HTTPResponseIncomplete",
+	okLine + "Content-Length: 2\r\nContent-Length: 3\r\n\r\nabc":  " HTTPProtocolError",
+	okLine + chunked + "1;x\r\na\r\n2\r\nbc\r\n0\r\nA: b\r\n\r\n": "abc",
+	okLine + chunked + "1\r\na\r\n":                               "a HTTPResponseIncomplete",
+	okLine + chunked + "1\r\nab\r\n":                              "a HTTPProtocolError",
+	okLine + "Transfer-Encoding: gzip\r\n\r\nabc":                 " HTTPResponseTransferCoding",
+	"HTTP/1.1 100 Continue\r\n\r\n" + okLine + "\r\nabc":          "abc",
+	"HTTP/1.1 304 \r\nContent-Length: 4\r\n\r\n":                  "",
+}
+
+func TestResponse_isCompleteOrFails(t *testing.T) {
+	for response, want := range responses {
+		if got := get(t, response, 1); got != want {
+			t.Errorf("%q: got %q, want %q", response, got, want)
+		}
+	}
+}
+
+func FuzzResponse(f *testing.F) {
+	for response := range responses {
+		f.Add(response, byte(2))
+	}
+	f.Fuzz(func(t *testing.T, response string, piece byte) {
+		if split, whole := get(t, response, 1+int(piece)), get(t, response, chunkSize); split != whole {
+			t.Errorf("in pieces %q, at once %q", split, whole)
+		}
+	})
+}
+
+func TestRequest_framingFollowsTheBody(t *testing.T) {
+	for steps, want := range map[string]string{
+		"handle finish":       "content-length: 0\r\n\r\n",
+		"finish handle":       "content-length: 0\r\n\r\n",
+		"handle write finish": chunked + "1\r\nx\r\n0\r\n\r\n",
+		"write finish handle": chunked + "1\r\nx\r\n0\r\n\r\n",
+		"handle poll finish":  chunked + "0\r\n\r\n",
+		"write handle drop":   chunked + "1\r\nx\r\n",
+	} {
+		peer := &slowPeer{piece: chunkSize}
+		h := NewHost(peer, nil)
+		request := newRequest(h, method{Post: true})
+		body, _ := request.Value.openBody()
+		var future *futureResponse
+		actions := map[string]func(){
+			"handle": func() { future, _ = h.handle(request, none[canon.Own[*requestOptions]]()) },
+			"write":  func() { _, _ = body.Write([]byte("x")) },
+			"finish": func() { _ = body.finish(nil) },
+			"poll":   func() { h.isReady(future) },
+			"drop":   body.Drop,
+		}
+		for step := range strings.FieldsSeq(steps) {
+			actions[step]()
+		}
+		if string(peer.sent) != "POST / HTTP/1.1\r\nhost: a\r\n"+want || peer.closed != strings.HasSuffix(steps, "drop") {
+			t.Errorf("%s: sent %q; closed: %v", steps, peer.sent, peer.closed)
+		}
+	}
+}
