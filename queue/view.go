@@ -75,6 +75,8 @@ type View struct {
 	Repeats *Repeats
 	// Charge is set for a finished task that belongs to no run.
 	Charge Charge
+	// History is nil unless the task is a durable function that has waited.
+	History *History
 }
 
 // Charge is what the records of a finished task or run count towards the quota for bytes. Blobs count separately.

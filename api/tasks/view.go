@@ -219,6 +219,9 @@ func AppendDetail(b []byte, d *queue.Detail) []byte {
 	if d.Progress != nil {
 		b = append(append(b, `,"progress":`...), d.Progress...)
 	}
+	if d.History != nil {
+		b = appendHistory(append(b, `,"history":`...), d.History)
+	}
 	if len(d.Attempts) > 0 {
 		b = append(b, `,"attempts":[`...)
 		for i := range d.Attempts {

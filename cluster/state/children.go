@@ -59,6 +59,7 @@ func (cs *children) start(t *task, r *command.TaskResult, rejected bool) *queue.
 	}
 
 	o := &r.Outcome
+	t.noteChildren(o, b.started, cs.entry.Now)
 	fails := !o.OK || rejected || b.refusal != nil
 	parent, calls, earlier := cs.runTable.lineageOf(t.ref()), t.ended(), uint32(0)
 	if f := t.extra.continuationOrNil(); f != nil {

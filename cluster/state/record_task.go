@@ -74,7 +74,7 @@ func (r *taskRecord) needsExtra() bool {
 	hasKeys := r.FairnessKey != "" || r.UniqueKey != "" || r.ConcurrencyKey != "" || r.DebounceKey != ""
 	hasNames := r.Shadow != "" || r.Client != nil
 	hasLinks := len(r.Live.Blobs) > 0 || !r.Live.Stage.IsZero() || !r.RetryOf.IsZero() || !r.RetriedAs.IsZero()
-	hasRun := r.Error != nil || r.Worker != "" || r.Resumes > 0 || !r.BegunBy.IsZero() || r.Repeats != nil
+	hasRun := r.Error != nil || r.Worker != "" || r.Resumes > 0 || !r.BegunBy.IsZero() || r.Repeats != nil || r.History != nil
 	return hasKeys || hasNames || hasLinks || hasRun || r.Live.Decision != nil || r.Live.Sizes != recordSizes{}
 }
 

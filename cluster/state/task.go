@@ -95,6 +95,7 @@ type extra struct {
 	blocked      bool             // see countBlocked
 	takesOver    bool             // see command.Call.Resume
 	repeats      *queue.Repeats
+	history      *queue.History
 	sizes        recordSizes
 }
 
@@ -138,7 +139,7 @@ func (t *task) trim() {
 	x := t.extra
 	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil && x.cancellation == nil &&
 		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" &&
-		x.decision == nil && x.repeats == nil && x.sizes == (recordSizes{}) {
+		x.decision == nil && x.repeats == nil && x.history == nil && x.sizes == (recordSizes{}) {
 		t.extra = nil
 	}
 }
@@ -195,7 +196,7 @@ func (t *task) view() queue.View {
 		v.Error, v.Worker, v.StartedAt = x.lastError, x.worker, x.started
 		v.FinishedAt, v.RemovedAt, v.Usage = x.finished, x.removedAt, x.usage
 		v.BegunBy, v.ResumePoint = x.begunBy, x.resumePoint
-		v.Repeats = x.repeats
+		v.Repeats, v.History = x.repeats, x.history
 		v.Resumes, v.Durable = x.resumes, x.isDurable()
 		if a := x.decision; a != nil {
 			v.Decisions, v.Signal = a.decisions, a.signal

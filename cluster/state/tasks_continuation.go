@@ -167,6 +167,7 @@ func (ts *tasks) beginWait(t *task, o *queue.Outcome, refusal *queue.Error) {
 	f.commits.endSeries()
 	f.startedChildren = false
 	t.madeProgress()
+	t.noteWait(o, ts.entry.Now)
 	ended := len(w.runs) > 0 && len(d.wait) == 0 || w.any && slices.ContainsFunc(w.runs, func(id queue.ID) bool { return !slices.Contains(d.wait, id) })
 	switch {
 	case t.extra.cancelling() != nil && w.canRaise():

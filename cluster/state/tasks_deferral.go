@@ -149,6 +149,7 @@ func (ts *tasks) resume(t *task) {
 	if w := t.extra.lastWait(); w != nil && !w.cancelled {
 		w.open = d.wait
 	}
+	t.noteResume(ts.entry.Now)
 	ts.taskTable.forgetAwait(t)
 	needsVersion := !d.decide && !t.extra.inCall() && ts.hasNewerCode(t.ref())
 	if d.replace || needsVersion {

@@ -131,6 +131,30 @@ type Task struct {
 	TraceURL string            `json:"trace_url,omitempty"` // page with the trace, if the operator has set --trace-url
 	LogBytes int64             `json:"log_bytes,omitempty"`
 	Attempts []Attempt         `json:"attempts,omitempty"`
+	// History is set for a durable function that has waited. Lists omit it.
+	History *TaskHistory `json:"history,omitempty"`
+}
+
+// TaskHistory lists the sleeps, signals and children of a durable function.
+type TaskHistory struct {
+	StartedAt Time               `json:"started_at,omitzero"` // when the function started, before its first wait
+	Waits     uint32             `json:"waits"`               // number of all its waits
+	Omitted   uint32             `json:"omitted"`             // number of older events that are no longer kept
+	Events    []TaskHistoryEvent `json:"events"`              // the last 40, oldest first
+}
+
+// TaskHistoryEvent is a wait of a durable function, or the start of some children.
+type TaskHistoryEvent struct {
+	// Kind is "sleep", "wait_signal", "send_signal", "start_children", "wait_children" or "cancel_child".
+	// A wait for several things is named after the one that ended it.
+	Kind    string `json:"kind"`
+	At      Time   `json:"at"`                // when the wait or the children started
+	EndedAt Time   `json:"ended_at,omitzero"` // when the wait ended
+	// Outcome is "done", "timeout", "cancelled" or "rejected". It is missing if the wait has not ended.
+	Outcome string `json:"outcome,omitempty"`
+	Signal  string `json:"signal,omitempty"` // name of the signal
+	Runs    uint32 `json:"runs,omitempty"`   // number of children
+	RunID   string `json:"run_id,omitempty"` // the first of them
 }
 
 // File is an output of a task.

@@ -47,7 +47,8 @@ test('A durable function shows its line, receives a signal and cleans up', async
   await shown.getByText('shop.py:9 in order').waitFor();
   await shown.getByText('4711').waitFor();
   await page.getByRole('log').getByText('step 100').waitFor();
-  assert.equal(await page.getByRole('region', { name: 'Attempts' }).getByText('Waited', { exact: true }).count(), 5);
+  await page.getByRole('region', { name: 'History' }).getByText('Wait for signal').waitFor();
+  assert.equal(await page.getByRole('region', { name: 'Attempts' }).count(), 0);
   await accessible(page, 'a durable function');
   await shoot(page, 'waiting');
 

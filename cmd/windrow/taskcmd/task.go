@@ -87,9 +87,9 @@ func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 		f.Add("Runs", g.app.Moment(t.ReadyAt))
 	}
 	f.Add("Expires", g.app.Moment(t.ExpiresAt))
-	f.Add("Started", g.app.Moment(t.StartedAt))
+	f.Add("Started", g.app.Moment(firstStart(t)))
 	f.Add("Finished", g.app.Moment(t.FinishedAt))
-	duration, elapsed := took(t), cli.Between(t.StartedAt, t.FinishedAt)
+	duration, elapsed := took(t), cli.Between(firstStart(t), t.FinishedAt)
 	if duration != elapsed {
 		duration += " in the sandbox, " + elapsed + " from start to finish"
 	}
@@ -100,6 +100,7 @@ func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 	f.Add("Progress", terminal.ProgressText(t.Progress))
 	f.Add("Attempt", attemptText(t))
 	f.Add("Repeats", g.repeats(t))
+	f.Add("History", g.history(t))
 	f.Add("Worker", t.Worker)
 	f.Add("Answered by", t.AnsweredBy)
 	f.Add("Trace ID", t.TraceID)
@@ -129,11 +130,18 @@ func (g *Group) taskFields(f *terminal.Fields, t *wire.Task) {
 		f.Add("Log", terminal.Size(logs)+": windrow task logs "+t.ID)
 	}
 	if t.Attempt > queue.MaxAttempts {
-		f.Add("History", fmt.Sprintf("only the last %d attempts and their logs are kept; each wait ends an attempt", queue.MaxAttempts))
+		f.Add("Older logs", fmt.Sprintf("deleted; only the last %d are kept, and each retry or wait starts a new one", queue.MaxAttempts))
 	}
 }
 
 func attemptText(t *wire.Task) string {
+	if t.History != nil {
+		attempt := int(t.Attempt) - int(t.Resumes)
+		if t.State == wire.StateDeferred {
+			attempt++ // the current wait has not resumed yet
+		}
+		return fmt.Sprintf("%d (%s)", max(1, attempt), terminal.Counted(int(t.History.Waits), "wait"))
+	}
 	details := fmt.Sprintf("delivery %d", t.Delivery)
 	if t.RepeatCount > 0 {
 		details += fmt.Sprintf(", repeat %d", t.RepeatCount)
@@ -173,7 +181,7 @@ func stateText(t *wire.Task) string {
 
 // took returns the duration of a task as in the web UI: without the time to load the code and store the result.
 func took(t *wire.Task) string {
-	elapsed := cli.Between(t.StartedAt, t.FinishedAt)
+	elapsed := cli.Between(firstStart(t), t.FinishedAt)
 	if elapsed != "" && t.Usage != nil && t.Usage.WallMS > 0 && t.Resumes == 0 {
 		return terminal.Span(time.Duration(t.Usage.WallMS * float64(time.Millisecond)))
 	}
@@ -192,7 +200,7 @@ func (g *Group) attempts(task *wire.Task) string {
 		switch {
 		case t.Error != nil:
 			end = terminal.Short(terminal.Clean(cli.ErrorLine(t.Error)), 80)
-		case i < len(task.Attempts)-recent:
+		case i < len(task.Attempts)-recent, task.History != nil: // the history shows the waits
 			continue
 		case task.State == wire.StateSuccess && t.Number >= task.Attempt:
 			end = "success"

@@ -773,6 +773,46 @@ class Task(_Task, total=False):
     """page with the trace, if the operator has set --trace-url"""
     log_bytes: int
     attempts: list[Attempt]
+    history: TaskHistory
+    """`history` is set for a durable function that has waited. Lists omit it."""
+
+
+class _TaskHistory(TypedDict):
+    waits: int
+    """number of all its waits"""
+    omitted: int
+    """number of older events that are no longer kept"""
+    events: list[TaskHistoryEvent]
+    """the last 40, oldest first"""
+
+
+class TaskHistory(_TaskHistory, total=False):
+    """TaskHistory lists the sleeps, signals and children of a durable function."""
+
+    started_at: Time
+    """when the function started, before its first wait"""
+
+
+class _TaskHistoryEvent(TypedDict):
+    kind: str
+    """`kind` is `sleep`, `wait_signal`, `send_signal`, `start_children`, `wait_children` or `cancel_child`. A wait for several things is named after the one that ended it."""
+    at: Time
+    """when the wait or the children started"""
+
+
+class TaskHistoryEvent(_TaskHistoryEvent, total=False):
+    """TaskHistoryEvent is a wait of a durable function, or the start of some children."""
+
+    ended_at: Time
+    """when the wait ended"""
+    outcome: str
+    """`outcome` is `done`, `timeout`, `cancelled` or `rejected`. It is missing if the wait has not ended."""
+    signal: str
+    """name of the signal"""
+    runs: int
+    """number of children"""
+    run_id: str
+    """the first of them"""
 
 
 class _TaskRetry(TypedDict):

@@ -9,7 +9,8 @@
   import { contains, KEPT, shortened } from './loglines.js';
 
   // The log of a task, with a search. It is followed while the task runs.
-  let { id, live, attempts = 1, onprogress } = $props();
+  let { id, live, attempts = 1, unit = 'Attempt', onprogress } = $props();
+  const noun = $derived(unit.toLowerCase()); // the waits of a durable function divide its log into parts
 
   // A browser is slow with a longer text. The API returns the whole log.
   const SHOWN = 200_000;
@@ -23,7 +24,7 @@
   let attempt = $state(''); // selected attempt; empty for all
   let box = $state();
 
-  const older = $derived(first > 1 && !attempt ? `Only the last ${KEPT} attempts are kept.` : '');
+  const older = $derived(first > 1 && !attempt ? `Only the last ${KEPT} ${noun}s are kept.` : '');
 
   // The log of a finished task is read once. Otherwise it is followed, until
   // the task ends.
@@ -75,10 +76,11 @@
   <header>
     <h3>Log</h3>
     {#if attempts > 1}
-      <select class="small" aria-label="Attempt" bind:value={attempt}>
-        <option value="">{first > 1 ? `Last ${KEPT} attempts` : 'All attempts'}</option>
+      <select class="small" aria-label={unit} bind:value={attempt}>
+        <option value="">{first > 1 ? `Last ${KEPT} ${noun}s` : `All ${noun}s`}</option>
         {#each { length: attempts - first + 1 }, i (i)}<option value={String(first + i)}>
-            Attempt {first + i}
+            {unit}
+            {first + i}
           </option>{/each}
       </select>
     {/if}
@@ -108,12 +110,12 @@
         most={SHOWN}
       /></pre>
     {#if !contains(text, search)}<p class="soft small">
-        No line{attempt && ` of attempt ${attempt}`} contains “{search}”. {older}
+        No line{attempt && ` of ${noun} ${attempt}`} contains “{search}”. {older}
       </p>{/if}
     {#if shortened(text)}<p class="soft small">The log is over the size limit, so part of it may be missing.</p>{/if}
     {#if live && (attempt || !follow)}<p class="soft small">New lines are not being loaded.</p>{/if}
   {:else if attempt && !fault}
-    <p class="soft">This attempt has no log output.</p>
+    <p class="soft">This {noun} has no log output.</p>
   {:else if !fault && (live || text === '')}
     <p class="soft">
       {first > 1

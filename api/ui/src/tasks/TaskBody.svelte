@@ -13,6 +13,7 @@
   import TraceLink from '../base/TraceLink.svelte';
   import Value from '../base/Value.svelte';
   import Attempts from './Attempts.svelte';
+  import History from './History.svelte';
   import Repeats from './Repeats.svelte';
   import TaskFiles from './TaskFiles.svelte';
   import Waiting from './Waiting.svelte';
@@ -88,16 +89,27 @@
     return `${waitText({ ...task, sensor }) || 'Waiting for a worker'}.`;
   });
 
+  // The API counts each resume of a durable function as an attempt. Here, its history shows the waits.
+  function attemptText() {
+    const { attempt, delivery, history, resumes = 0 } = task;
+    if (history) {
+      const resumed = task.state === 'deferred' ? resumes - 1 : resumes;
+      return `${Math.max(1, attempt - resumed)}, with ${many(history.waits, 'wait')}`;
+    }
+    return `${attempt}${delivery > 1 ? `, delivery ${delivery}` : ''}${resumes ? `, deferred ${many(resumes, 'time')}` : ''}`;
+  }
+  const attempts = $derived(task?.attempts?.filter((attempt) => attempt.error || !task.history) ?? []);
+
   const facts = $derived(
     task
       ? [
           ['Created', times.exact(task.created_at)],
           ['Starts', later && times.exact(task.ready_at)],
-          ['Started', task.started_at && times.exact(task.started_at)],
+          ['Started', task.started_at && times.exact(task.history?.started_at ?? task.started_at)],
           ['Finished', task.finished_at && times.exact(task.finished_at)],
           ['Expires', task.expires_at && !ended(task.state) && times.exact(task.expires_at)],
           [
-            task.attempt > 1 ? 'Last attempt' : 'Used',
+            task.history ? 'Last part' : task.attempt > 1 ? 'Last attempt' : 'Used',
             task.usage &&
               `${span(task.usage.wall_ms)}, CPU ${span(task.usage.cpu_ms)}, ${bytes(task.usage.memory_bytes)} additional memory`,
           ],
@@ -105,11 +117,7 @@
           ['Worker', task.worker],
           ['Answered by', task.answered_by],
           ['Queue', !built && `${task.queue}, priority ${task.priority}`],
-          [
-            'Attempt',
-            !built &&
-              `${task.attempt}${task.delivery > 1 ? `, delivery ${task.delivery}` : ''}${task.resumes ? `, deferred ${many(task.resumes, 'time')}` : ''}`,
-          ],
+          ['Attempt', !built && attemptText()],
           ['Pool', task.pool && `${task.pool}, ${task.pool_slots} slots`],
           ['Unique key', task.unique_key],
           ['Concurrency key', task.concurrency_key],
@@ -173,11 +181,18 @@
     {#if task.env}<Value label="Environment" value={task.env} open={false} />{/if}
     {#if task.headers}<Value label="Headers" value={task.headers} open={false} />{/if}
   </div>
+  {#if task.history}<History history={task.history} />{/if}
   {#if task.repeats}<Repeats repeats={task.repeats} count={task.repeat_count} />{/if}
   <TaskFiles {task} />
-  {#if !built}<Log {id} live={!ended(task.state)} attempts={task.attempt} onprogress={progressed} />{/if}
-  {#if task.attempts?.length > 1}<Attempts
-      attempts={task.attempts}
+  {#if !built}<Log
+      {id}
+      live={!ended(task.state)}
+      attempts={task.attempt}
+      unit={task.history ? 'Part' : 'Attempt'}
+      onprogress={progressed}
+    />{/if}
+  {#if attempts.length && task.attempts.length > 1}<Attempts
+      {attempts}
       succeeded={task.state === 'success' && task.attempt}
     />{/if}
   <section aria-label="Details">

@@ -2271,6 +2271,38 @@ export interface Task {
   trace_url?: string;
   log_bytes?: number;
   attempts?: Attempt[];
+  /** `history` is set for a durable function that has waited. Lists omit it. */
+  history?: TaskHistory;
+}
+
+/** TaskHistory lists the sleeps, signals and children of a durable function. */
+export interface TaskHistory {
+  /** when the function started, before its first wait */
+  started_at?: Time;
+  /** number of all its waits */
+  waits: number;
+  /** number of older events that are no longer kept */
+  omitted: number;
+  /** the last 40, oldest first */
+  events: TaskHistoryEvent[];
+}
+
+/** TaskHistoryEvent is a wait of a durable function, or the start of some children. */
+export interface TaskHistoryEvent {
+  /** `kind` is "sleep", "wait_signal", "send_signal", "start_children", "wait_children" or "cancel_child". A wait for several things is named after the one that ended it. */
+  kind: string;
+  /** when the wait or the children started */
+  at: Time;
+  /** when the wait ended */
+  ended_at?: Time;
+  /** `outcome` is "done", "timeout", "cancelled" or "rejected". It is missing if the wait has not ended. */
+  outcome?: string;
+  /** name of the signal */
+  signal?: string;
+  /** number of children */
+  runs?: number;
+  /** the first of them */
+  run_id?: string;
 }
 
 export interface TaskList {
