@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/sdk/guest/internal/running"
 	"github.com/windrow-dev/windrow/sdk/guest/internal/stream"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
@@ -194,8 +195,13 @@ func (c *Context) knows() bool {
 	return c.seen || c.inner != nil && c.inner.Err() != nil
 }
 
-// Value implements context.Context. It has no values.
-func (*Context) Value(any) any { return nil }
+// Value implements context.Context.
+func (c *Context) Value(key any) any {
+	if key == (running.Key{}) {
+		return c
+	}
+	return nil
+}
 
 // TaskID returns the id of the task.
 func (c *Context) TaskID() string { return c.Call.ID }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/sdk/abi"
+	"github.com/windrow-dev/windrow/sdk/guest/internal/running"
 )
 
 // defaultMemory is the default memory limit of an attempt in bytes.
@@ -46,6 +47,8 @@ func serve(h Host, envelope []byte, strict bool) int32 {
 	}
 	ctx := &Context{Call: call, host: h}
 	defer ctx.close()
+	running.Add(ctx)
+	defer running.Remove(ctx)
 	ctx.Log = newLogger(h, t.settings().level)
 	out, err := recovered(t, ctx)
 	if w := waits(err); w != nil {

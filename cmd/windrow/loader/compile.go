@@ -51,7 +51,7 @@ func HasFile(dir, pattern string) bool {
 
 // HoldsScripts reports whether a folder is a project in Python or JavaScript.
 func HoldsScripts(dir string) bool {
-	for _, name := range []string{"*.py", "pyproject.toml", "requirements.txt", "*.js", "*.mjs", "package.json"} {
+	for _, name := range []string{"*.py", "pyproject.toml", "requirements.txt", "*.js", "*.mjs", "*.ts", "package.json"} {
 		if HasFile(dir, name) {
 			return true
 		}
@@ -65,14 +65,26 @@ func buildGo(ctx context.Context, dir, out string, errs io.Writer) (string, erro
 	if _, err := exec.LookPath("go"); err != nil {
 		return "", cli.Usagef("the Go toolchain is not in PATH: install it from https://go.dev/dl/")
 	}
-	deps, err := toolchain(ctx, dir, errs, "list", "-deps", "-f", "{{.ImportPath}}", ".")
+	listed, err := toolchain(ctx, dir, errs, "list", "-deps", "-json=ImportPath,Dir,Standard,GoFiles", ".")
+	if err != nil {
+		return "", err
+	}
+	deps, err := decodeGoPackages(listed)
 	if err != nil {
 		return "", err
 	}
 	args := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", out}
-	if strings.Contains("\n"+deps, "\n"+guestPackage+"\n") {
+	if deps.has(guestPackage) {
 		args = append(args, "-buildmode=c-shared")
 	}
+	if deps.has(guestPackage) && deps.has("net/http") {
+		overlay, err := deps.writeHTTPOverlay(filepath.Dir(out))
+		if err != nil {
+			return "", err
+		}
+		args = append(args, "-overlay", overlay)
+	}
+	deps.warnOfDialers(errs)
 	_, err = toolchain(ctx, dir, errs, append(args, ".")...)
 	return out, err
 }

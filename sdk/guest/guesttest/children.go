@@ -141,7 +141,7 @@ func (h *host) conclude(op int32, arg []byte) ([]byte, error) {
 		} else {
 			err = wire.DecodeNoCopy(bytes.Clone(arg), &child.Canvas)
 		}
-		h.wrong = cmp.Or(h.wrong, err) // a node reports this error after the attempt has ended
+		h.wrong = cmp.Or(h.wrong, err, checkFirstCalls(child.Canvas)) // a node reports this error after the attempt has ended
 		id := fmt.Sprintf("01940000-0000-7000-8000-%04x00000000", len(h.attempt.Spawned)+1)
 		child.ID = id
 		if err == nil {
@@ -183,4 +183,18 @@ func (h *host) pause(arg []byte) error {
 	}
 	h.attempt.Waiting = w
 	return nil
+}
+
+// checkFirstCalls validates the calls of a canvas that receive no result of another task.
+func checkFirstCalls(c wire.Canvas) (err error) {
+	if c.Call != nil {
+		return guest.CheckCall(c.Call)
+	}
+	if len(c.Chain) > 0 {
+		return checkFirstCalls(c.Chain[0])
+	}
+	for _, member := range c.Group {
+		err = cmp.Or(err, checkFirstCalls(member))
+	}
+	return err
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -20,15 +21,18 @@ import (
 // connection. For example, a function can connect to a database on your computer, or
 // return one end of a net.Pipe.
 func Dial(connections map[string]func() (net.Conn, error)) Option {
-	return func(h *host) {
-		s := &streams{dial: connections, changed: make(chan struct{}, 1), open: map[uint32]*stream{}}
-		h.end = s.closeAll
-		for op, answer := range map[int32]func([]byte) ([]byte, error){
-			guest.OpConnect: s.connect, guest.OpSend: s.send, guest.OpTrySend: s.send,
-			guest.OpReceive: s.receive, guest.OpClose: s.close, guest.OpPoll: s.poll,
-		} {
-			Answer(op, answer)(h)
-		}
+	return func(h *host) { maps.Copy(h.streams.dial, connections) }
+}
+
+// serveStreams lets the host answer the operations on streams.
+func (h *host) serveStreams() {
+	s := &streams{dial: map[string]func() (net.Conn, error){}, changed: make(chan struct{}, 1), open: map[uint32]*stream{}}
+	h.streams = s
+	for op, answer := range map[int32]func([]byte) ([]byte, error){
+		guest.OpConnect: s.connect, guest.OpSend: s.send, guest.OpTrySend: s.send,
+		guest.OpReceive: s.receive, guest.OpClose: s.close, guest.OpPoll: s.poll,
+	} {
+		Answer(op, answer)(h)
 	}
 }
 
@@ -59,7 +63,7 @@ func (s *streams) connect(arg []byte) ([]byte, error) {
 	}
 	dial := s.dial[to.Host]
 	if dial == nil {
-		return nil, &guest.HostError{Code: abi.CodeRefused, Message: "no connection " + to.Host + ": add it to guesttest.Dial"}
+		return nil, &guest.HostError{Code: abi.CodeRefused, Message: "no connection " + to.Host + ": add it to guesttest.Dial or guesttest.HTTP"}
 	}
 	conn, err := dial()
 	if err != nil {
@@ -187,9 +191,8 @@ func (s *streams) closeAll() {
 	}
 }
 
-// HTTP sets handlers for the requests that a task makes through its
-// connections, by the name of the connection.
-func HTTP(connections map[string]http.Handler) Option {
+// answerHTTP serves the requests of Context.HTTP.
+func answerHTTP(connections map[string]http.Handler) Option {
 	return Answer(guest.OpHTTP, func(arg []byte) ([]byte, error) {
 		head, body, _ := bytes.Cut(arg, []byte{'\n'})
 		var ask struct {

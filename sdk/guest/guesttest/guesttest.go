@@ -74,6 +74,7 @@ func Run(t testing.TB, task string, input any, options ...Option) *Attempt {
 	if input != nil {
 		h.call["input"] = input
 	}
+	h.serveStreams()
 	for _, o := range options {
 		o(h)
 	}
@@ -86,9 +87,7 @@ func Run(t testing.TB, task string, input any, options ...Option) *Attempt {
 		t.Fatalf("the call is not valid JSON: %v", err)
 	}
 	code := guest.ServeStrictly(h, envelope.Bytes())
-	if h.end != nil {
-		h.end()
-	}
+	h.streams.closeAll()
 	h.classify(code)
 	return &h.attempt
 }
@@ -209,11 +208,11 @@ type host struct {
 	begun   time.Time
 	answers map[int32]func([]byte) ([]byte, error)
 	attempt Attempt
-	asked   int    // size of the canvases and the state in bytes
-	wrong   error  // error in a canvas
-	warned  bool   // the guest knows that the soft time limit has passed
-	end     func() // frees what the attempt has used; can be nil
-	resumes []any  // answers to the next waits
+	asked   int   // size of the canvases and the state in bytes
+	wrong   error // error in a canvas
+	warned  bool  // the guest knows that the soft time limit has passed
+	streams *streams
+	resumes []any // answers to the next waits
 
 	changes []stateChange
 	events  map[string][]json.RawMessage // extra data by asset

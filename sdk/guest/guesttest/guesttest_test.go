@@ -33,7 +33,7 @@ func TestRun(t *testing.T) {
 // TestEndings verifies that mistakes in the test or the module end the test.
 func TestEndings(t *testing.T) {
 	for want, run := range map[string]func(testing.TB){
-		`no task "third"; its tasks are [expired greet half half_of_it late order patience publish refunds sum_of_halves sync waits]`: func(t testing.TB) {
+		`no task "third"; its tasks are [expired greet half half_of_it late order patience post_letter publish refunds sum_of_halves sync waits write_letter]`: func(t testing.TB) {
 			guesttest.Run(t, "third", 1)
 		},
 		"the call is not valid JSON":                 func(t testing.TB) { guesttest.Run(t, "half", make(chan int)) },

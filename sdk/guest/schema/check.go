@@ -31,8 +31,8 @@ func (f Fault) Error() string {
 const maxFaults = 10
 
 // Check validates a JSON text. It accepts some values that the schema does not
-// allow but that are harmless for a Go program: null for an empty list or
-// object, and properties that the struct does not define.
+// allow but that are harmless for a Go program: properties that
+// the struct does not define.
 func (s *Schema) Check(text []byte) []Fault {
 	if !json.Valid(text) {
 		return []Fault{{Reason: "is not valid JSON"}}
@@ -76,7 +76,7 @@ func (c *checker) value(s *Schema, text []byte, at string) {
 		return
 	}
 	kind := kindOf(text)
-	if kind == "null" && s.nullable {
+	if kind == "null" && len(s.AnyOf) > 0 {
 		return
 	}
 	if len(s.AnyOf) > 0 {

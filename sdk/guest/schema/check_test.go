@@ -45,7 +45,7 @@ func TestCheck(t *testing.T) {
 		{`{"id":"ab","count":1,"lines":[],"kind":"b","level":3,"share":1}`, `kind is "b", but must be one of "a", "ü"; level is 3, but must be one of 1, 100; share is 1, but must be less than 1`},
 		{`{}`, `id is required; count is required; lines is required`},
 		{`[]`, `the input is [], but must be an object`},
-		{`{"id":1,"count":"1","lines":{}}`, `id is 1, but must be a string; count is "1", but must be a whole number; lines is {}, but must be a list`},
+		{`{"id":1,"count":"1","lines":{}}`, `id is 1, but must be a string; count is "1", but must be a whole number; lines is {}, but must be a list or null`},
 		{`{"id":"a","count":0,"lines":[]}`, `id has 1 characters; the minimum is 2; count is 0; the minimum is 1`},
 		{`{"id":"abcde","count":11,"lines":[]}`, `id has 5 characters; the limit is 4; count is 11; the maximum is 10`},
 		{`{"id":"ab1","count":1.0,"lines":[]}`, `id is "ab1", but must match ^[a-zü]+$; count is 1.0, but must be a whole number, written without . and e`},

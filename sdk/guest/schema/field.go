@@ -130,7 +130,7 @@ func (b *builder) property(object *Schema, f *field, args map[int]string) (*Sche
 		return nil, err
 	}
 	if f.has("string") && (p.is("number") || p.is("boolean")) {
-		p = &Schema{Type: Types{"string"}, nullable: p.nullable} // a number or boolean in quotes
+		p = &Schema{Type: append(Types{"string"}, p.Type[1:]...)} // a number or boolean in quotes; a pointer keeps its "null"
 	}
 	settings, err := parseTag(f.Tag.Get("windrow"))
 	if err != nil {
@@ -157,6 +157,9 @@ func (b *builder) property(object *Schema, f *field, args map[int]string) (*Sche
 			}
 		}
 	}
+	if kind := f.Type.Kind(); (kind == reflect.Slice || kind == reflect.Map) && p.forbidsEmpty() {
+		p.Type = slices.DeleteFunc(p.Type, func(name string) bool { return name == "null" }) // it would pass the minimum
+	}
 	if err := p.validateExamples(); err != nil {
 		return nil, err
 	}
@@ -170,4 +173,8 @@ func (b *builder) property(object *Schema, f *field, args map[int]string) (*Sche
 		object.Required = append(object.Required, f.name)
 	}
 	return p, nil
+}
+
+func (s *Schema) forbidsEmpty() bool {
+	return slices.ContainsFunc([]*int{s.MinItems, s.MinProperties, s.MinLength}, func(n *int) bool { return n != nil && *n > 0 })
 }

@@ -132,7 +132,7 @@ func (b *builder) schema(t reflect.Type) (*Schema, error) {
 		if t.NumMethod() > 0 {
 			return nil, fmt.Errorf("%s: encoding/json can decode no interface except any", t)
 		}
-		return &Schema{nullable: true}, nil
+		return &Schema{}, nil
 	case reflect.Pointer:
 		return b.pointer(t)
 	case reflect.Slice, reflect.Array:
@@ -158,11 +158,11 @@ func special(t reflect.Type) *Schema {
 	case t == timeType:
 		return &Schema{Type: Types{"string"}, Format: "date-time"}
 	case t == rawType:
-		return &Schema{nullable: true}
+		return &Schema{}
 	case t == numberType:
 		return &Schema{Type: Types{"number"}}
 	case p.Implements(jsonType):
-		return &Schema{nullable: true}
+		return &Schema{}
 	case p.Implements(textType):
 		s := &Schema{Type: Types{"string"}}
 		_ = s.enumerate(t) // fails only for other kinds than strings, which have no values
@@ -211,29 +211,28 @@ func (b *builder) pointer(t reflect.Type) (*Schema, error) {
 	case err != nil:
 		return nil, err
 	case s.Ref != "":
-		return &Schema{AnyOf: []*Schema{s, {Type: Types{"null"}}}, nullable: true}, nil
+		return &Schema{AnyOf: []*Schema{s, {Type: Types{"null"}}}}, nil
 	case s.Type != nil && !s.is("null"):
 		s.Type = append(s.Type, "null")
 		if s.Enum != nil {
 			s.Enum = append(s.Enum, json.RawMessage("null"))
 		}
 	}
-	s.nullable = true
 	return s, nil
 }
 
 func (b *builder) list(t reflect.Type) (*Schema, error) {
 	if e := t.Elem(); t.Kind() == reflect.Slice && e.Kind() == reflect.Uint8 && !own(e) {
-		return &Schema{Type: Types{"string"}, ContentEncoding: "base64", nullable: true}, nil
+		return &Schema{Type: Types{"string", "null"}, ContentEncoding: "base64"}, nil
 	}
 	items, err := b.schema(t.Elem())
 	if err != nil {
 		return nil, err
 	}
-	s := &Schema{Type: Types{"array"}, Items: items, nullable: t.Kind() == reflect.Slice}
+	s := &Schema{Type: Types{"array", "null"}, Items: items} // Go encodes a nil slice as null
 	if t.Kind() == reflect.Array {
 		n := t.Len()
-		s.MinItems, s.MaxItems = &n, &n
+		s.Type, s.MinItems, s.MaxItems = Types{"array"}, &n, &n
 	}
 	return s, nil
 }
@@ -246,7 +245,7 @@ func (b *builder) table(t reflect.Type) (*Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Schema{Type: Types{"object"}, Additional: values, nullable: true}
+	s := &Schema{Type: Types{"object", "null"}, Additional: values}
 	k := t.Key()
 	switch kind := k.Kind(); {
 	case kind == reflect.String || reflect.PointerTo(k).Implements(textType):

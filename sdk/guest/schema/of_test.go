@@ -97,12 +97,12 @@ func TestTypes(t *testing.T) {
 		{of[*money], `{"type":["string","null"],"pattern":"^\\d+\\.\\d\\d$"}`},
 		{of[time.Time], `{"type":"string","format":"date-time"}`},
 		{of[netip.Addr], `{"type":"string"}`},
-		{of[[]byte], `{"type":"string","contentEncoding":"base64"}`},
-		{of[[]string], `{"type":"array","items":{"type":"string"}}`},
+		{of[[]byte], `{"type":["string","null"],"contentEncoding":"base64"}`},
+		{of[[]string], `{"type":["array","null"],"items":{"type":"string"}}`},
 		{of[[2]bool], `{"type":"array","items":{"type":"boolean"},"minItems":2,"maxItems":2}`},
-		{of[map[string][]int], `{"type":"object","additionalProperties":{"type":"array","items":{"type":"integer"}}}`},
-		{of[map[int]bool], `{"type":"object","additionalProperties":{"type":"boolean"},"propertyNames":{"pattern":"^-?[0-9]+$"}}`},
-		{of[map[netip.Addr]bool], `{"type":"object","additionalProperties":{"type":"boolean"}}`},
+		{of[map[string][]int], `{"type":["object","null"],"additionalProperties":{"type":["array","null"],"items":{"type":"integer"}}}`},
+		{of[map[int]bool], `{"type":["object","null"],"additionalProperties":{"type":"boolean"},"propertyNames":{"pattern":"^-?[0-9]+$"}}`},
+		{of[map[netip.Addr]bool], `{"type":["object","null"],"additionalProperties":{"type":"boolean"}}`},
 		{of[struct{}], `{"type":"object","additionalProperties":false}`},
 		{of[*struct{ A int }], `{"type":["object","null"],"properties":{"A":{"type":"integer"}},"required":["A"],"additionalProperties":false}`},
 		{of[shadowed], `{"type":"object","properties":{"note":{"type":"string"},"id":{"type":"integer"}},"required":["id"],"additionalProperties":false}`},
@@ -118,7 +118,8 @@ func TestTypes(t *testing.T) {
 		}], `{"type":"object","properties":{"id":{"type":"string"},"note":{"type":"string"},"-":{"type":"integer"},"S":{"type":"string"},"P":{"type":["integer","null"]},"O":{"type":"string",` +
 			`"format":"date-time"}},"required":["-","S"],"additionalProperties":false}`},
 		{of[tree], `{"$ref":"#/$defs/tree","$defs":{"tree":{"type":"object","properties":{"name":{"type":"string"},"parent":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]},` +
-			`"children":{"type":"array","items":{"$ref":"#/$defs/tree"}},"index":{"type":"object","additionalProperties":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]}}},"required":["name"],` +
+			`"children":{"type":["array","null"],"items":{"$ref":"#/$defs/tree"}},` +
+			`"index":{"type":["object","null"],"additionalProperties":{"anyOf":[{"$ref":"#/$defs/tree"},{"type":"null"}]}}},"required":["name"],` +
 			`"additionalProperties":false}}}`},
 	}
 	for _, c := range cases {
@@ -151,8 +152,8 @@ func TestTags(t *testing.T) {
 		`"code":{"type":"integer","enum":[1,2]},` +
 		`"flag":{"type":["string","null"],"enum":["x","y",null]},` +
 		`"tags":{"type":"array","items":{"description":"a tag","type":"string","minLength":2},"minItems":1,"maxItems":5,"uniqueItems":true},` +
-		`"Rates":{"type":"object","additionalProperties":{"type":"number"}},` +
-		`"list":{"type":"array","default":[1,2],"items":{"type":"integer"}},` +
+		`"Rates":{"type":["object","null"],"additionalProperties":{"type":"number"}},` +
+		`"list":{"type":["array","null"],"default":[1,2],"items":{"type":"integer"}},` +
 		`"maybe":{"type":"string"},"first":{"type":"string"},` +
 		`"sizes":{"type":"object","additionalProperties":{"type":"integer","maximum":4},"propertyNames":{"pattern":"^-?[0-9]+$"},"minProperties":1,"maxProperties":2}},` +
 		`"required":["name","f","code","tags","Rates","list","first","sizes"],"additionalProperties":false,"x-windrow-args":["first","maybe"]}`

@@ -69,10 +69,7 @@ type Schema struct {
 
 	never  bool
 	target *Schema // schema that Ref refers to
-	// nullable accepts null although the schema does not list it, because Go
-	// decodes null as the empty value.
-	nullable bool
-	fills    bool // the schema or a part of it can have a default
+	fills  bool    // the schema or a part of it can have a default
 }
 
 // Root returns the schema, or the one that it refers to.
@@ -88,10 +85,10 @@ func (s *Schema) Root() *Schema {
 func (s *Schema) OnlyTypes() bool {
 	s = s.Root()
 	object := Schema{Dialect: s.Dialect, Title: s.Title, Description: s.Description, Type: Types{"object"}, Examples: s.Examples,
-		Properties: s.Properties, Required: s.Required, Additional: s.Additional, Args: s.Args, nullable: s.nullable}
+		Properties: s.Properties, Required: s.Required, Additional: s.Additional, Args: s.Args}
 	return reflect.DeepEqual(*s, object) && !slices.ContainsFunc(s.Properties, func(p Property) bool {
 		q := p.Schema
-		return !reflect.DeepEqual(*q, Schema{Title: q.Title, Description: q.Description, Type: q.Type, Examples: q.Examples, nullable: q.nullable})
+		return !reflect.DeepEqual(*q, Schema{Title: q.Title, Description: q.Description, Type: q.Type, Examples: q.Examples})
 	})
 }
 
