@@ -63,6 +63,10 @@ page: ## build the web UI if its sources have changed
 python: ## fetch Python's interpreter, which the programs embed
 	@runtime/language/python/core/fetch.sh
 
+.PHONY: javascript
+javascript: ## bundle the libraries of JavaScript tasks if their sources have changed
+	@runtime/language/javascript/platform/build.sh
+
 .PHONY: shell
 shell: runtime/builtin/dist/bash.wasm.gz ## build the shell of windrow.bash if its sources have changed
 
@@ -70,7 +74,7 @@ runtime/builtin/dist/bash.wasm.gz: $(filter-out %_test.go,$(wildcard runtime/bui
 	@GOGC=400 runtime/builtin/bash/build.sh
 
 .PHONY: embedded
-embedded: python page shell
+embedded: python javascript page shell
 
 .PHONY: programs
 programs: embedded
@@ -133,7 +137,7 @@ test: embedded client ## run the unit tests, and tasks on a real cluster; FULL=1
 
 # The packages that only FULL=1 tests, because they start nodes or sandboxes, or compile guests.
 INTEGRATION := cmd/node cmd/windrow examples/.* node node/(backups|hostcalls|inspect|placement|workerscope) packaging.* \
-	runtime/(host|language.*|sandbox|upload) test/(bench.*|chaos|conformance|e2e.*|engine|network|simulation|suite|testnode.*|testservice|wasi)
+	runtime/(host|language.*|sandbox|upload) test/(bench.*|chaos|conformance|e2e.*|engine|network|nodejs|simulation|suite|testnode.*|testservice|wasi)
 
 # A wrapper for python3, such as that of pyenv, can take half a second for each of the hundreds of calls.
 REALPYTHON = $(dir $(shell python3 -c 'import sys; print(sys.executable)' 2>/dev/null))
@@ -149,7 +153,7 @@ BESIDESANDBOXES := $(if $(filter 0,$(shell nice 2>/dev/null)),nice -n 7)
 # Packages to test without the race detector. The nodes in end-to-end tests are
 # built without it, so it would only slow down the tests themselves. The sandboxes of
 # language runtimes have too little address space for it.
-UNRACED := /test/e2e /test/smoke /test/network /test/chaos /examples/ /runtime/language/
+UNRACED := /test/e2e /test/smoke /test/network /test/nodejs /test/chaos /examples/ /runtime/language/
 # CI also skips the command line, which has few goroutines, and packages without any in their code
 # and tests. Some of them start other programs, which are built without the race detector.
 SEQUENTIAL := /bench/ /cmd/windrow /queue /workflow /cluster/command /cluster/catalog /cluster/state \
@@ -232,10 +236,16 @@ lint-python: ## check the style and the types of Python code (needs pip)
 	"$(PYTOOLS)/ruff" format --check --quiet; \
 	cd sdk/python && "$(PYTOOLS)/mypy" --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
 
+# make generate writes the two files that are left out.
+PRETTIER := api/ui/node_modules/.bin/prettier --print-width 120 --log-level warn '{sdk/javascript/tasks,runtime/language/javascript/platform,test/nodejs}/**/*.{js,ts}' \
+	'!**/{declared.js,options.d.ts}'
+
 .PHONY: lint-js
-lint-js: ## check the format and the types of the web UI
+lint-js: ## check the format and the types of the web UI and the JavaScript SDK
 	@tools/npm-ci.sh api/ui
 	@npm run --silent --prefix api/ui check
+	@$(PRETTIER) --check
+	@api/ui/node_modules/.bin/tsc --noEmit --strict --skipDefaultLibCheck --target es2023 --module preserve sdk/javascript/tasks/types.ts
 
 .PHONY: format
 format: bin/tools/python/installed ## format the Go code, the Python code and the web UI
@@ -244,6 +254,7 @@ format: bin/tools/python/installed ## format the Go code, the Python code and th
 	@"$(PYTOOLS)/ruff" format --quiet
 	@tools/npm-ci.sh api/ui
 	@npm run --silent --prefix api/ui format
+	@$(PRETTIER) --write
 
 .PHONY: vuln
 vuln: bin/tools/govulncheck ## check for known vulnerabilities in the code that is used

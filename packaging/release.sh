@@ -71,6 +71,7 @@ build_texts() {
 	cp LICENSE NOTICE "$texts/licenses"
 	cp api/ui/dist/licenses.txt "$texts/licenses/web-ui.txt"
 	cp runtime/language/javascript/LICENSE "$texts/licenses/quickjs.txt"
+	cp runtime/language/javascript/platform/dist/licenses.txt "$texts/licenses/javascript.txt"
 	cp "$(go env GOROOT)/LICENSE" "$texts/licenses/go.txt"
 	local target programs=()
 	for target in "${targets[@]}"; do
@@ -126,6 +127,7 @@ compare() {
 
 number=$(package_version)
 runtime/language/python/core/fetch.sh
+runtime/language/javascript/platform/build.sh
 rm -rf "$out"
 mkdir -p "$out/work"
 for target in "${targets[@]}"; do

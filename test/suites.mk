@@ -151,6 +151,11 @@ python-versions: embedded ## load a project with each supported version of Celer
 drivers: embedded ## test the usual Go drivers in tasks, against real databases
 	@WINDROW_TEST_DRIVERS=1 go test ./test/e2e/... -run TestDrivers -count 1 -v -timeout 30m
 
+.PHONY: nodejs-suite
+nodejs-suite: embedded client ## compare jobs that use npm packages with Node.js 20 (needs PostgreSQL, MariaDB and Redis)
+	@tools/npm-ci.sh test/nodejs/testdata
+	@go test ./test/nodejs -count 1 -v -timeout 30m -args -jobs
+
 .PHONY: driver-suites
 driver-suites: embedded ## run the test suites of Python's drivers directly and through a connection, and compare; SUITES, PARTS and CASES select some
 	@$(RUNSUITES) -run 'TestDriverSuites/^($(or $(SUITES),.*))$$'

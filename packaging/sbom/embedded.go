@@ -99,7 +99,8 @@ func javascriptParts(root string) ([]component, error) {
 	}
 	c := library("pkg:generic/", "quickjs", string(m[1])).under("MIT")
 	c.CPE = "cpe:2.3:a:quickjs_project:quickjs:" + c.Version + ":*:*:*:*:*:*:*"
-	return []component{c}, nil
+	libraries, err := bundledParts(filepath.Join(root, "runtime/language/javascript/platform/dist/licenses.txt"))
+	return append(libraries, c), err
 }
 
 var requirement = regexp.MustCompile(`(?m)^\s+(\S+) (v\S+)(?: // indirect)?$`)
@@ -164,7 +165,12 @@ var webPackage = regexp.MustCompile(`(?m)^package (\S+) (\d\S+) - (.+)$`)
 
 // webParts lists the packages that the build of the web UI has found in its bundle.
 func webParts(root string) ([]component, error) {
-	text, err := os.ReadFile(filepath.Join(root, "api/ui/dist/licenses.txt"))
+	return bundledParts(filepath.Join(root, "api/ui/dist/licenses.txt"))
+}
+
+// bundledParts lists the npm packages in the license file of a bundle.
+func bundledParts(file string) ([]component, error) {
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,7 @@ func TestRun_listsEverything(t *testing.T) {
 		found[name], listed[c.PURL] = true, true
 	}
 	for _, part := range append(webImports(t), "golang/stdlib", "golang/mvdan.cc/sh/v3", "generic/python", "npm/pyodide", "generic/quickjs", "generic/zlib",
-		"pypi/numpy", "pypi/psycopg2", "pypi/pymysql", "npm/%40floating-ui/dom", "npm/%40dagrejs/graphlib") {
+		"npm/undici", "pypi/numpy", "pypi/psycopg2", "pypi/pymysql", "npm/%40floating-ui/dom", "npm/%40dagrejs/graphlib") {
 		if !found[part] {
 			t.Errorf("%s is missing", part)
 		}

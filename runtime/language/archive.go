@@ -36,8 +36,8 @@ func archive(folders ...folder) ([]byte, error) {
 }
 
 // packSDK returns the files of an SDK in the form of Runtime.SDK.
-func packSDK(files fs.FS) ([]byte, error) {
-	plain, err := archive(folder{files, "sdk"})
+func packSDK(files fs.FS, more ...folder) ([]byte, error) {
+	plain, err := archive(append([]folder{{files, "sdk"}}, more...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -107,8 +107,19 @@ var (
 	pythonWaits []byte
 )
 
+// javascriptPlatform has the web APIs and the modules of Node.js if make has bundled them.
+//
+//go:embed javascript/platform/dist
+var javascriptPlatform embed.FS
+
+var errNoJavaScript = errors.New("this program was built without JavaScript's libraries: build it with make, which fetches them")
+
 func javascriptRuntime() (*Runtime, error) {
-	sdk, err := packSDK(javascript.Files)
+	platform, _ := fs.Sub(javascriptPlatform, "javascript/platform/dist/lib") // the name is valid
+	if _, err := fs.Stat(platform, "."); err != nil {
+		return nil, errNoJavaScript
+	}
+	sdk, err := packSDK(javascript.Files, folder{platform, "sdk/windrow/platform"})
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func TestHostCalls_areHandledEverywhere(t *testing.T) {
 		if !uses(sandbox, "abi."+c.name) {
 			t.Errorf("sandboxes do not know abi.%s: add it to runner.operate in runtime/sandbox/reactor.go", c.name)
 		}
-		if c.name == "OpFiles" || c.name == "OpEnv" || c.name == "OpDebug" || c.name == "OpOffer" {
+		if c.name == "OpFiles" || c.name == "OpEnv" || c.name == "OpDebug" || c.name == "OpOffer" || c.name == "OpCompute" {
 			continue // only for language runtimes
 		}
 		if uses(forwarded, "abi."+c.name) && !uses(cluster, "case abi."+c.name) {

@@ -84,6 +84,8 @@ func (r *runner) operate(op int32, arg []byte) uint64 {
 		return r.stream(op, arg)
 	case abi.OpPoll:
 		return r.pollStreams(arg)
+	case abi.OpCompute:
+		return r.compute(arg)
 	case abi.OpCancelled:
 		return r.cancelled(arg)
 	case abi.OpGet:

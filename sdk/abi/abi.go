@@ -54,6 +54,7 @@ const (
 	OpResolve     int32 = 43 // {host, port}: returns the addresses of a public host, or the names of a public address
 	OpCancelled   int32 = 44 // returns "revoked" or "timeout" if the running code must clean up and end; that word as the argument acknowledges it
 	OpMask        int32 = 46 // JSON: hides its strings in logs and errors; in objects, only those with names such as password
+	OpCompute     int32 = 47 // only for language runtimes: cryptography, time zones and collation, computed in the sandbox
 )
 
 // Answers of CANCELLED.

@@ -44,8 +44,8 @@ a path; its last part is the module's name. The folder must be new or empty.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			next, ok := firstSteps[lang]
 			if !ok {
-				return cli.Usagef("--lang %s: use python, javascript, go or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
-					"see docs/guides/modules.md", lang)
+				return cli.Usagef("--lang %s: use python, typescript, javascript, go or c. "+
+					"For other languages, any program that is built for wasm32-wasip1 is a module: see docs/guides/modules.md", lang)
 			}
 			dir := filepath.Clean(args[0])
 			name := filepath.Base(dir)
@@ -62,14 +62,15 @@ a path; its last part is the module's name. The folder must be new or empty.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, javascript, go or c")
-	cli.Complete(cmd, "lang", "python", "javascript", "go", "c")
+	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, typescript, javascript, go or c")
+	cli.Complete(cmd, "lang", "python", "typescript", "javascript", "go", "c")
 	return cmd
 }
 
 // firstSteps lists the first commands in a new project by language.
 var firstSteps = map[string]string{
 	"python":     "  python3 -m unittest\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"typescript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"javascript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"go":         "  go test .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"c":          "  ./build.sh\n  windrow dev --task main --raw 'one two three'\n",
@@ -163,7 +164,7 @@ func projectFiles(name, lang string) (map[string][]byte, error) {
 	switch lang {
 	case "go":
 		err = addSDK(files, sdkFolder, windrow.GuestSource())
-	case "javascript":
+	case "javascript", "typescript":
 		err = addSDK(files, "", javascript.Files)
 	}
 	return files, err

@@ -50,8 +50,8 @@ func (g *Group) PushCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "push PATH",
 		Short: "Upload Python, JavaScript or Wasm code, or a workflow definition",
-		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .js or
-.wasm file, a folder, or - for standard input. The module takes its name from
+		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .ts,
+.js or .wasm file, a folder, or - for standard input. The module takes its name from
 pyproject.toml, or else from the file or folder, so the function price in job.py becomes the
 task job.price. Pushing unchanged code does not create a new version.
 

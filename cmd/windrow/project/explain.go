@@ -18,7 +18,7 @@ import (
 var (
 	missingModule = regexp.MustCompile(`No module named '([\w.]+)'`)
 	missingFile   = regexp.MustCompile(`No such file or directory: '(?:/` + source.Root + `)?([^/'][^']*)'`)
-	sourceFile    = regexp.MustCompile(`[\w./@-]+\.(?:py|js|mjs|cjs)\b`)
+	sourceFile    = regexp.MustCompile(`[\w./@-]+\.(?:py|[cm]?[jt]s|[jt]sx)\b`)
 )
 
 // removedModules maps modules that older installations of Python have to the packages that continue them.

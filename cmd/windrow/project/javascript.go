@@ -13,25 +13,12 @@ import (
 	"strings"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/project/fileset"
+	"github.com/windrow-dev/windrow/cmd/windrow/project/jsbundle"
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
 // packageFile describes a JavaScript package or project.
 const packageFile = "package.json"
-
-// javascriptFile returns a JavaScript file with the local files and the packages that it
-// imports.
-func javascriptFile(file string) (*contents, error) {
-	dir, name := filepath.Split(file)
-	files := map[string]string{name: file}
-	if err := addImports(files, dir, name); err != nil {
-		return nil, err
-	}
-	if fileset.Exists(dir, packageFile) { // it says whether .js files are ES modules
-		files[packageFile] = filepath.Join(dir, packageFile)
-	}
-	return javascriptContents(name, dir, files)
-}
 
 // javascriptFolder returns a JavaScript project with the packages that its files import.
 func javascriptFolder(dir string, files map[string]string) (*contents, error) {
@@ -42,81 +29,71 @@ func javascriptFolder(dir string, files map[string]string) (*contents, error) {
 	if err != nil {
 		return nil, err
 	}
-	return javascriptContents(entry, dir, files)
+	return javascriptContents(dir, entry)
 }
 
-func javascriptContents(entry, dir string, files map[string]string) (*contents, error) {
-	p := packages{files: files, places: map[string]string{}}
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		specifiers, err := importsOf(files[name])
-		if err != nil {
-			return nil, err
-		}
-		for _, specifier := range specifiers {
-			if wanted := importedPackage(specifier); wanted != "" {
-				if err := p.add(wanted, dir, ""); err != nil {
-					return nil, err
-				}
-			}
-		}
-	}
-	return &contents{manifest: source.Manifest{Language: JavaScript, Entry: entry}, files: files}, nil
-}
-
-// importPattern matches the modules that a file imports: import "a", … from "a", import("a") and
-// require("a"). A match in a string does no harm.
-var importPattern = regexp.MustCompile(`(?:\bfrom\s*|\bimport\s*\(?\s*|\brequire\s*\(\s*)["']([^"'\n]+)["']`)
-
-// importsOf returns the names that a JavaScript file imports.
-func importsOf(file string) ([]string, error) {
-	if !isJavaScript(file) {
-		return nil, nil
-	}
-	text, err := fileset.ReadSmall(file)
+// javascriptContents bundles the file entry in dir. Only the bundle runs. The project's own files are there for people to read.
+func javascriptContents(dir, entry string) (*contents, error) {
+	root, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	for _, match := range importPattern.FindAllSubmatch(text, -1) {
-		names = append(names, string(match[1]))
-	}
-	return names, nil
-}
-
-func isJavaScript(name string) bool {
-	return slices.Contains([]string{".js", ".mjs", ".cjs"}, path.Ext(name))
-}
-
-// addImports adds the local files that a file imports, and what they import. name is its path in
-// dir.
-func addImports(files map[string]string, dir, name string) error {
-	specifiers, err := importsOf(filepath.Join(dir, filepath.FromSlash(name)))
+	bundle, err := jsbundle.Build(root, entry)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for _, specifier := range specifiers {
-		if !strings.HasPrefix(specifier, "./") && !strings.HasPrefix(specifier, "../") {
-			continue
-		}
-		wanted := path.Join(path.Dir(name), specifier)
-		if strings.HasPrefix(wanted, "../") {
-			return fmt.Errorf("%s imports %s, which is in another folder: push the folder that contains both", name, specifier)
-		}
-		found := localFile(dir, wanted)
-		if found == "" || files[found] != "" {
-			continue
-		}
-		files[found] = filepath.Join(dir, filepath.FromSlash(found))
-		if err := addImports(files, dir, found); err != nil {
-			return err
+	project, files := javascriptRoot(root), map[string]string{entry: filepath.Join(dir, entry)}
+	chosen, _ := filepath.EvalSymlinks(files[entry]) // Build checks this link
+	for _, name := range bundle.Inputs {
+		file := filepath.Join(root, name)
+		switch {
+		case isInstalled(name), file == chosen:
+		case !fileset.IsVisibleIn(root, file) && !fileset.IsVisibleIn(project, file): // a stranger's project could upload the user's files
+			return nil, fmt.Errorf("an import or a link leads to %s, which is hidden or outside the project: copy it into the project", file)
+		case filepath.IsLocal(name) && fileset.Exists(root, name):
+			files[name] = filepath.Join(dir, name)
 		}
 	}
-	return nil
+	name := entry + ".bundle.mjs"
+	return &contents{
+		manifest:  source.Manifest{Language: JavaScript, Entry: name},
+		files:     files,
+		generated: map[string][]byte{name: bundle.Code, name + ".lines": bundle.Lines},
+	}, nil
 }
 
-// localFile returns the file that an import means, or "".
+// javascriptRoot returns the folder from which a project may import files: its repository, or else the outermost
+// folder below the user's home that has a package.json.
+func javascriptRoot(dir string) string {
+	root := fileset.RepositoryOf(dir)
+	if fileset.Exists(root, ".git") {
+		return root
+	}
+	home, _ := os.UserHomeDir() // without one, the search ends at the top
+	for ; dir != home && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if fileset.Exists(dir, packageFile) {
+			root = dir
+		}
+	}
+	return root
+}
+
+func isInstalled(name string) bool { return strings.Contains("/"+name, "/node_modules/") }
+
+// addImports adds the local files that a file imports. If they cannot be bundled, it adds those with errors.
+func addImports(files map[string]string, file string) {
+	dir, _ := filepath.Abs(filepath.Dir(file))
+	bundle, _ := jsbundle.Build(dir, filepath.Base(file))
+	for _, name := range bundle.Inputs {
+		if !isInstalled(name) && name != filepath.Base(file) {
+			files[name] = filepath.Join(filepath.Dir(file), name)
+		}
+	}
+}
+
+// localFile returns the file that the name of an entry means, or "".
 func localFile(dir, name string) string {
-	for _, end := range []string{"", ".js", ".mjs", ".cjs", ".json", "/index.js", "/index.mjs", "/index.cjs"} {
+	for _, end := range []string{"", ".ts", ".js", ".mjs", ".cjs", "/index.ts", "/index.js", "/index.mjs", "/index.cjs"} {
 		if info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name+end))); err == nil && info.Mode().IsRegular() {
 			return name + end
 		}
@@ -146,7 +123,7 @@ func javascriptEntry(dir string, files map[string]string) (string, error) {
 	}
 	var users []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if !isJavaScript(name) {
+		if languageOf(name) != JavaScript || strings.HasSuffix(name, ".d.ts") || strings.HasSuffix(name, ".test.ts") {
 			continue
 		}
 		text, err := fileset.ReadSmall(files[name])
@@ -157,7 +134,8 @@ func javascriptEntry(dir string, files map[string]string) (string, error) {
 			users = append(users, name)
 		}
 	}
-	for _, name := range []string{"tasks.js", "src/tasks.js", path.Clean(p.Main), "index.js", "src/index.js"} {
+	usual := []string{"tasks.ts", "src/tasks.ts", "tasks.js", "src/tasks.js", path.Clean(p.Main), "index.ts", "src/index.ts", "index.js", "src/index.js"}
+	for _, name := range usual {
 		if files[name] != "" && (len(users) != 1 || users[0] == name) {
 			return name, nil
 		}

@@ -122,7 +122,7 @@ func languageOf(file string) string {
 	switch strings.ToLower(filepath.Ext(file)) {
 	case ".py":
 		return Python
-	case ".js", ".mjs":
+	case ".js", ".mjs", ".cjs", ".jsx", ".ts", ".mts", ".cts", ".tsx":
 		return JavaScript
 	}
 	return ""
@@ -172,7 +172,7 @@ func FilesOf(ctx context.Context, file string) []string {
 		case Python:
 			_ = addLocalModules(ctx, files, filepath.Dir(file), text)
 		case JavaScript:
-			_ = addImports(files, filepath.Dir(file), filepath.Base(file))
+			addImports(files, file)
 		}
 	}
 	return append(slices.Collect(maps.Values(files)), file)
@@ -186,9 +186,9 @@ func single(ctx context.Context, file string, o Options) (*contents, error) {
 	case Python:
 		return pythonFile(ctx, file, o)
 	case JavaScript:
-		return javascriptFile(file)
+		return javascriptContents(filepath.Split(file))
 	}
-	return nil, fmt.Errorf("%s is not source code: choose a .py or .js file, or a folder with such files", filepath.Base(file))
+	return nil, fmt.Errorf("%s is not source code: choose a .py, .ts or .js file, or a folder with such files", filepath.Base(file))
 }
 
 func folder(ctx context.Context, dir string, o Options) (*contents, error) {
@@ -213,5 +213,5 @@ func folder(ctx context.Context, dir string, o Options) (*contents, error) {
 	case fileset.Exists(dir, pydeps.PyprojectFile), fileset.Exists(dir, "requirements.txt"), python, o.Entry != "", airflow.FirstImporter(c.Files) != "":
 		return pythonFolder(ctx, dir, c, p, o)
 	}
-	return nil, errors.New("there is no Python or JavaScript code in " + dir + ": choose a folder with .py or .js files")
+	return nil, errors.New("there is no Python or JavaScript code in " + dir + ": choose a folder with .py, .ts or .js files")
 }

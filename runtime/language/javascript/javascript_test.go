@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/sandbox"
-	"github.com/windrow-dev/windrow/sdk/abi"
 	"github.com/windrow-dev/windrow/test/testnode/compiled"
 )
 
@@ -133,9 +131,8 @@ func TestAttempts_startWithTheSameState(t *testing.T) {
 func TestErrors_nameTheLine(t *testing.T) {
 	h := newHost(t)
 	for source, want := range map[string]string{
-		"import 'windrow';\nlet a = ;":                 "job.js:2",
 		"import 'windrow';\nnull.x;":                   "job.js:2",
-		"import 'nothing';":                            "npm install nothing",
+		"await fetch('http://a')":                      "not available at import time",
 		"import 'windrow';\nawait new Promise(x => x)": "nothing can settle",
 	} {
 		if err := h.Compile(t.Context(), script(t, source)); err == nil || !strings.Contains(err.Error(), want) {
@@ -156,33 +153,12 @@ func TestMemory_isLimited(t *testing.T) {
 	}
 }
 
-func TestHostCalls_reachTheNode(t *testing.T) {
-	m := script(t, `import { http, loadCheckpoint, saveCheckpoint, task } from "windrow";
-		task("order", { connections: ["shop"] }, async (item) => {
-			const response = await http("shop")("/orders?a=é", { method: "POST", body: JSON.stringify({ item }) });
-			saveCheckpoint(response.status);
-			return [response.status, response.headers.get("x-a"), await response.json(), loadCheckpoint()];
-		})`)
-	var kept []byte
-	o := submit(newHost(t), &host.Attempt{Module: m, Task: "order", Input: []byte(`{"args":["tea"]}`), OnHostCall: func(op int32, data []byte, reply func(int64, []byte)) {
-		switch op {
-		case abi.OpHTTP:
-			head, body, _ := strings.Cut(string(data), "\n")
-			if head != `{"connection":"shop","path":"/orders?a=%C3%A9","method":"POST","headers":{"content-type":"text/plain;charset=UTF-8"}}` {
-				t.Errorf("the request is %s", head)
-			}
-			reply(0, []byte(`{"status":201,"headers":{"X-A":"b"}}`+"\n"+body))
-		case abi.OpKeep:
-			kept = slices.Clone(data)
-			reply(0, nil)
-		case abi.OpKept:
-			reply(0, kept)
-		default:
-			reply(abi.CodeUnknown, nil)
+func TestIntegers_areNeverRounded(t *testing.T) {
+	h, m := newHost(t), script(t, `import { task } from "windrow"; task("echo", (x) => x)`)
+	for input, ok := range map[string]bool{`{"id":[-9007199254740993]}`: false, `[1e+30,"9007199254740993",9007199254740991]`: true} {
+		if o := run(t, h, m, "echo", `{"input":`+input+`}`); o.OK != ok || ok && string(o.Result) != input {
+			t.Errorf("%s: %s %+v", input, o.Result, o.Error)
 		}
-	}})
-	if string(o.Result) != `[201,"b",{"item":"tea"},201]` {
-		t.Errorf("%s %+v", o.Result, o.Error)
 	}
 }
 

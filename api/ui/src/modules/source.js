@@ -2,7 +2,7 @@
 
 const BLOCK = 512;
 const TEXT = /\.(py|pyi|js|mjs|ts|sql|sh|toml|ya?ml|json|cfg|ini|txt|md|html|j2|jinja2?)$/;
-const GENERATED = /^windrow\.json$|\.dist-info\//;
+const GENERATED = /^windrow\.json$|\.bundle\.mjs$|\.dist-info\//;
 const text = (bytes) => new TextDecoder().decode(bytes);
 const field = (bytes) => text(bytes).split('\0')[0];
 

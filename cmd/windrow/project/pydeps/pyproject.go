@@ -82,7 +82,7 @@ var ownKeys = []string{"name", "entry", "include", "exclude", "requirements", "e
 type ModuleSettings struct {
 	Env              map[string]any `json:"env" toml:"env"`
 	Network          any            `json:"network" toml:"network"` // a text, or a list of them
-	OptionalPackages []string       `json:"-" toml:"optional-packages"`
+	OptionalPackages []string       `json:"optional-packages" toml:"optional-packages"`
 	OptionalPrograms []string       `json:"-" toml:"optional-programs"`
 	OptionalPaths    []string       `json:"-" toml:"optional-paths"`
 	OptionalHosts    []string       `json:"optional-hosts" toml:"optional-hosts"`

@@ -5,5 +5,5 @@ import { own } from "both/own";
 
 const later = await Promise.resolve(data.list.length);
 
-export const check = () => [both.kind, `value of ${old.name}`, later, own, import.meta.url];
+export const check = () => [both.kind, `value of ${old.name}`, later, own];
 if (value !== "browser") throw new Error(value);

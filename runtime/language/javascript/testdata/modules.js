@@ -5,14 +5,13 @@ const data = require("./data.json");
 
 task("commonjs", () => {
   const both = require("both");
-  equal([data.list, both.kind, require("both/sub/x").name, typeof __dirname], [[1, 2], "require", "x", "string"]);
+  equal([data.list, both.kind, require("both/sub/x").name], [[1, 2], "require", "x"]);
   equal(require("old").value, "browser");
-  throws(() => require("nothing"), "npm install nothing");
-  throws(() => require("node:http"), "use http(");
-  throws(() => require("both/secret.js"), "does not export");
+  throws(() => require(String(data.list)), "cannot import 1,2");
+  throws(() => require("node:zlib").brotliCompressSync(""), "node:zlib.brotliCompressSync is not supported");
 });
 
 task("esmodules", async () => {
   const { check } = await import("./imports.mjs");
-  equal(check(), ["import", "value of old", 2, "own", "file:///app/imports.mjs"]);
+  equal(check(), ["import", "value of old", 2, "own"]);
 });

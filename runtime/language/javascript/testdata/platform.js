@@ -62,10 +62,10 @@ task("web", async () => {
   const url = new URL("../b?q=1#h", "https://ann@example.com:8080/a/c/d");
   equal(url.href, "https://ann@example.com:8080/a/b?q=1#h");
   equal([...new URLSearchParams("a=1&b=%20+")], [["a", "1"], ["b", "  "]]);
-  const request = new Request(url, { method: "post", headers: { "X-A": "1" }, body: new URLSearchParams({ a: "é" }) });
+  const request = new Request(url.origin, { method: "post", headers: { "X-A": "1" }, body: new URLSearchParams({ a: "é" }) });
   equal([request.method, request.headers.get("x-a"), await request.text()], ["POST", "1", "a=%C3%A9"]);
   equal(await Response.json({ a: 1 }).json(), { a: 1 });
-  throws(await fetch("https://example.com").catch((error) => () => { throw error; }), "available only on a node");
+  throws(await fetch("https://example.com").catch((error) => () => { throw error.cause; }), "available only on a node");
 });
 
 task("randomness", () => {

@@ -6,7 +6,7 @@ export interface TaskOptions<S = unknown> extends CallOptions {
   description?: string;
   /** The schema of the task's argument. Without it, the function gets all arguments as the caller wrote them. */
   params?: S;
-  /** The HTTP connections that the task uses. */
+  /** The connections that the task uses. */
   connections?: string[];
   /** The secrets that the task reads. */
   secrets?: string[];
@@ -15,32 +15,57 @@ export interface TaskOptions<S = unknown> extends CallOptions {
   capabilities?: string[];
 }
 
+/** A value as it arrives in another task. It travels as JSON, so a Date becomes a string. */
+export type Json<T> = unknown extends T
+  ? T
+  : T extends string | number | boolean | null | undefined | void
+    ? T
+    : T extends { toJSON(): infer J }
+      ? J
+      : T extends ReadonlyMap<any, any> | ReadonlySet<any> | bigint | Function
+        ? { error: "this value cannot be sent as JSON" }
+        : T extends (infer Item)[]
+          ? Item[] extends T
+            ? Json<Item>[]
+            : { [K in keyof T]: Json<T[K]> }
+          : { [K in keyof T]: Json<T[K]> };
+
+/** Rejects a task whose function expects arguments that cannot arrive. */
+type NameIfJson<A> =
+  Json<A> extends A
+    ? string
+    : "Arguments are JSON: use a string for a Date, an array for a Set, and an object for a Map";
+
 /** A task. It is still a function that you can call. */
 export interface Task<A extends any[] = any[], R = any> {
   (...args: A): R;
   readonly name: string;
   /** A call for a canvas. In a chain, the result of the previous task comes before its arguments. */
-  s(...args: any[]): Canvas<Awaited<R>>;
+  s(...args: any[]): Canvas<Json<Awaited<R>>>;
   /** A call that does not receive the result of the previous task. */
-  si(...args: any[]): Canvas<Awaited<R>>;
+  si(...args: A): Canvas<Json<Awaited<R>>>;
   /** Starts the task from another task. */
-  delay(...args: A): Result<Awaited<R>>;
+  delay(...args: A): Result<Json<Awaited<R>>>;
   /** Runs the task for each item: in a workflow as a step, and in a task as a canvas. */
   map(items: Iterable<A[0]> | Value, options?: MapOptions): any;
-  starmap(items: Iterable<any[]>): Canvas<Awaited<R>[]>;
-  chunks(items: Iterable<any[]>, size: number): Canvas<Awaited<R>[][]>;
+  starmap(items: Iterable<any[]>): Canvas<Json<Awaited<R>>[]>;
+  chunks(items: Iterable<any[]>, size: number): Canvas<Json<Awaited<R>>[][]>;
 }
 
-export function task<A extends any[], R>(name: string, handler: (...args: A) => R): Task<A, R>;
+export function task<A extends any[], R>(name: NameIfJson<A>, handler: (...args: A) => R): Task<A, R>;
 export function task<S extends object, R>(
   name: string,
   options: TaskOptions<S> & { params: S },
   handler: (input: schema.Infer<S>) => R,
 ): Task<[input: schema.Input<S>], R>;
-export function task<A extends any[], R>(name: string, options: TaskOptions, handler: (...args: A) => R): Task<A, R>;
+export function task<A extends any[], R>(
+  name: NameIfJson<A>,
+  options: TaskOptions,
+  handler: (...args: A) => R,
+): Task<A, R>;
 
 /** A task of another module: external("mail.send"). */
-export function external(name: string): Task;
+export function external<A extends any[] = any[], R = any>(name: string): Task<A, R>;
 
 /** One or more tasks that run together as a run. */
 export interface Canvas<R = any> {
@@ -89,7 +114,12 @@ export function replace(canvas: Canvas): Promise<never>;
 /** The current attempt at a task. */
 export const context: {
   /** The arguments as the caller wrote them. */
-  readonly call: { readonly args?: any[]; readonly kwargs?: Record<string, any>; readonly input?: any; readonly [member: string]: any };
+  readonly call: {
+    readonly args?: any[];
+    readonly kwargs?: Record<string, any>;
+    readonly input?: any;
+    readonly [member: string]: any;
+  };
   readonly task: string;
   readonly taskId: string;
   readonly attempt: number;
@@ -208,8 +238,17 @@ export type Condition = Value | string | boolean;
 
 export interface StepOptions extends CallOptions {
   triggerRule?:
-    | "all_success" | "all_failed" | "all_done" | "all_done_min_one_success" | "all_skipped" | "one_success" | "one_failed"
-    | "one_done" | "none_failed" | "none_failed_min_one_success" | "none_skipped";
+    | "all_success"
+    | "all_failed"
+    | "all_done"
+    | "all_done_min_one_success"
+    | "all_skipped"
+    | "one_success"
+    | "one_failed"
+    | "one_done"
+    | "none_failed"
+    | "none_failed_min_one_success"
+    | "none_skipped";
   /** Declares that the workflow handles a failure of the step, so that it does not fail the run. */
   allowFailure?: boolean;
   setup?: boolean;
@@ -308,11 +347,20 @@ export const workflow: {
   latestOnly(): Step;
   wait(time?: Duration | { until: string | Value }): Step;
   sensor(options: {
-    poll?: Canvas; run?: string; asset?: string;
-    before?: Duration; node?: string; states?: string[];
-    every?: Duration; timeout?: Duration; softFail?: boolean;
+    poll?: Canvas;
+    run?: string;
+    asset?: string;
+    before?: Duration;
+    node?: string;
+    states?: string[];
+    every?: Duration;
+    timeout?: Duration;
+    softFail?: boolean;
   }): Step;
-  approve(subject: string, options?: { form?: object; timeout?: Duration; default?: unknown; assignees?: string[]; softFail?: boolean }): Step;
+  approve(
+    subject: string,
+    options?: { form?: object; timeout?: Duration; default?: unknown; assignees?: string[]; softFail?: boolean },
+  ): Step;
   signal(name: string, options?: { timeout?: Duration; default?: unknown; softFail?: boolean }): Step;
 };
 
@@ -374,9 +422,16 @@ export namespace schema {
   type OptionalKeys<P> = { [K in keyof P]: "__optional" extends keyof P[K] ? K : never }[keyof P];
   type DefaultKeys<P> = { [K in keyof P]: "__default" extends keyof P[K] ? K : never }[keyof P];
   type Flat<T> = { [K in keyof T]: T[K] };
-  type Output<P> = Flat<{ [K in Exclude<keyof P, OptionalKeys<P>>]: Infer<P[K]> } & { [K in OptionalKeys<P>]?: Infer<P[K]> }>;
-  type Given<P> = Flat<
-    { [K in Exclude<keyof P, OptionalKeys<P> | DefaultKeys<P>>]: Infer<P[K]> } & { [K in OptionalKeys<P> | DefaultKeys<P>]?: Infer<P[K]> }
+  type Output<P> = Flat<
+    { [K in Exclude<keyof P, OptionalKeys<P>>]: Infer<P[K]> } & { [K in OptionalKeys<P>]?: Infer<P[K]> }
   >;
-  function object<P extends Record<string, object>>(properties: P, options?: Texts): Schema<Output<P>> & { readonly __input?: Given<P> };
+  type Given<P> = Flat<
+    { [K in Exclude<keyof P, OptionalKeys<P> | DefaultKeys<P>>]: Infer<P[K]> } & {
+      [K in OptionalKeys<P> | DefaultKeys<P>]?: Infer<P[K]>;
+    }
+  >;
+  function object<P extends Record<string, object>>(
+    properties: P,
+    options?: Texts,
+  ): Schema<Output<P>> & { readonly __input?: Given<P> };
 }

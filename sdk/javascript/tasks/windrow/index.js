@@ -3,7 +3,18 @@ export { assetEvents, emit } from "./src/asset.js";
 export { chain, chord, group } from "./src/canvas.js";
 export { context, loadCheckpoint, progress, saveCheckpoint } from "./src/context.js";
 export {
-  Cancelled, DefinitionError, Fatal, HostError, InvalidArguments, InvalidResult, Retry, RunError, Skip, SoftTimeout, TaskError, TimeoutError,
+  Cancelled,
+  DefinitionError,
+  Fatal,
+  HostError,
+  InvalidArguments,
+  InvalidResult,
+  Retry,
+  RunError,
+  Skip,
+  SoftTimeout,
+  TaskError,
+  TimeoutError,
 } from "./src/errors.js";
 export { files } from "./src/files.js";
 export { http } from "./src/http.js";

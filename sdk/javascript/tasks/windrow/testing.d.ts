@@ -1,4 +1,4 @@
-import type { Task } from "./index.js";
+import type { Json, Task } from "./index.js";
 
 /** What a task has done. */
 export interface Outcome<R = any> {
@@ -55,12 +55,12 @@ export interface Settings {
 export class Node {
   constructor(settings?: Settings);
   /** Runs a task until it ends. A failed attempt is not repeated. */
-  run<A extends any[], R>(task: Task<A, R> | string, ...args: A): Promise<Outcome<Awaited<R>>>;
+  run<A extends any[], R>(task: Task<A, R> | string, ...args: A): Promise<Outcome<Json<Awaited<R>>>>;
   call(task: Task | string, call: { args?: unknown[]; kwargs?: object; input?: unknown }): Promise<Outcome>;
 }
 
 /** Runs a task on a node without settings. */
-export function run<A extends any[], R>(task: Task<A, R> | string, ...args: A): Promise<Outcome<Awaited<R>>>;
+export function run<A extends any[], R>(task: Task<A, R> | string, ...args: A): Promise<Outcome<Json<Awaited<R>>>>;
 
 /** Returns the manifest of all tasks, workflows and schedules that are defined. */
 export function manifest(): { abi: number; tasks: any[]; workflows?: any[]; schedules?: any[] };

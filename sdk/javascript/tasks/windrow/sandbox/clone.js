@@ -25,7 +25,10 @@ function copy(value, seen) {
     return keep(new value.constructor(buffer, value.byteOffset, value.length ?? value.byteLength));
   }
   switch (kind) {
-    case "Boolean": case "Number": case "String": case "BigInt":
+    case "Boolean":
+    case "Number":
+    case "String":
+    case "BigInt":
       return keep(Object(value.valueOf()));
     case "Date":
       return keep(new Date(value.getTime()));
@@ -43,13 +46,18 @@ function copy(value, seen) {
       for (const v of [...value]) result.add(copy(v, seen));
       return result;
     }
-    case "Promise": case "WeakMap": case "WeakSet": case "WeakRef": case "Generator":
+    case "Promise":
+    case "WeakMap":
+    case "WeakSet":
+    case "WeakRef":
+    case "Generator":
       refuse(value);
   }
   if (value instanceof Error) {
     const result = keep(Object.create((errors[value.name] ?? Error).prototype));
     for (const key of ["message", "stack", "cause"]) {
-      if (Object.hasOwn(value, key)) Object.defineProperty(result, key, { value: copy(value[key], seen), writable: true, configurable: true });
+      if (Object.hasOwn(value, key))
+        Object.defineProperty(result, key, { value: copy(value[key], seen), writable: true, configurable: true });
     }
     return result;
   }

@@ -5,10 +5,16 @@ const hex = Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, "0"
 
 export const crypto = {
   getRandomValues(array) {
-    if (!ArrayBuffer.isView(array) || array instanceof DataView || array instanceof Float32Array || array instanceof Float64Array) {
+    if (
+      !ArrayBuffer.isView(array) ||
+      array instanceof DataView ||
+      array instanceof Float32Array ||
+      array instanceof Float64Array
+    ) {
       throw new DOMException("getRandomValues expects an array of integers", "TypeMismatchError");
     }
-    if (array.byteLength > 65536) throw new DOMException("getRandomValues fills at most 65536 bytes", "QuotaExceededError");
+    if (array.byteLength > 65536)
+      throw new DOMException("getRandomValues fills at most 65536 bytes", "QuotaExceededError");
     fill(array);
     return array;
   },

@@ -1,6 +1,12 @@
 // Event, EventTarget, AbortController and DOMException.
 
-const codes = { AbortError: 20, InvalidCharacterError: 5, DataCloneError: 25, TimeoutError: 23, QuotaExceededError: 22 };
+const codes = {
+  AbortError: 20,
+  InvalidCharacterError: 5,
+  DataCloneError: 25,
+  TimeoutError: 23,
+  QuotaExceededError: 22,
+};
 
 export class DOMException extends Error {
   #name;
@@ -76,7 +82,10 @@ export class AbortSignal extends EventTarget {
   }
   static timeout(ms) {
     const signal = new AbortSignal();
-    setTimeout(() => signal[abort](new DOMException("The operation was aborted due to timeout", "TimeoutError")), ms).unref();
+    setTimeout(
+      () => signal[abort](new DOMException("The operation was aborted due to timeout", "TimeoutError")),
+      ms,
+    ).unref();
     return signal;
   }
   static any(signals) {

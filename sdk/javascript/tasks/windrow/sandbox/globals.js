@@ -27,7 +27,13 @@ const performance = { now: () => now() - start, timeOrigin: Date.now(), mark() {
 
 // Many packages read these. This is not Node.js.
 const process = {
-  argv: [], env: { NODE_ENV: "production" }, pid: 1, platform: "windrow", version: "", versions: {},
+  argv: [],
+  env: { NODE_ENV: "production" },
+  pid: 1,
+  platform: "windrow",
+  version: "",
+  versions: {},
+  uptime: () => performance.now() / 1000,
   cwd: () => "/app",
   emitWarning: (warning) => console.warn(String(warning)),
   hrtime: Object.assign(
@@ -37,7 +43,7 @@ const process = {
     },
     { bigint: () => BigInt(Math.round(now() * 1e6)) },
   ),
-  nextTick: (callback, ...args) => timers.queueMicrotask(() => callback(...args)),
+  nextTick: timers.nextTick,
   on() {
     return process;
   },
@@ -48,7 +54,28 @@ const process = {
 const { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval, clearImmediate, queueMicrotask } = timers;
 
 install({
-  AbortController, AbortSignal, CustomEvent, DOMException, Event, EventTarget, TextDecoder, TextEncoder,
-  atob, btoa, console, crypto, global: globalThis, performance, process, self: globalThis, structuredClone,
-  setTimeout, setInterval, setImmediate, clearTimeout, clearInterval, clearImmediate, queueMicrotask,
+  AbortController,
+  AbortSignal,
+  CustomEvent,
+  DOMException,
+  Event,
+  EventTarget,
+  TextDecoder,
+  TextEncoder,
+  atob,
+  btoa,
+  console,
+  crypto,
+  global: globalThis,
+  performance,
+  process,
+  self: globalThis,
+  structuredClone,
+  setTimeout,
+  setInterval,
+  setImmediate,
+  clearTimeout,
+  clearInterval,
+  clearImmediate,
+  queueMicrotask,
 });

@@ -1,9 +1,15 @@
 // Formats values for the log, much like Node.js.
 
-const LINE = 76, DEPTH = 3, ITEMS = 100;
+const LINE = 76,
+  DEPTH = 3,
+  ITEMS = 100;
 
-const quoted = (text) => (text.includes("'") && !text.includes('"') ? JSON.stringify(text) : "'" + JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'") + "'");
-const keyOf = (key) => (typeof key === "symbol" ? `[${key.toString()}]` : /^[A-Za-z_$][\w$]*$/.test(key) ? key : quoted(key));
+const quoted = (text) =>
+  text.includes("'") && !text.includes('"')
+    ? JSON.stringify(text)
+    : "'" + JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'") + "'";
+const keyOf = (key) =>
+  typeof key === "symbol" ? `[${key.toString()}]` : /^[A-Za-z_$][\w$]*$/.test(key) ? key : quoted(key);
 
 /** Returns a readable text of any value. */
 export function inspect(value, { depth = DEPTH } = {}) {
@@ -17,7 +23,8 @@ function format(value, depth, above) {
   if (typeof value === "symbol") return value.toString();
   if (value === null || (typeof value !== "object" && typeof value !== "function")) return String(value);
   if (above.includes(value)) return "[Circular]";
-  const name = Object.getPrototypeOf(value) === null ? "[Object: null prototype]" : (value.constructor?.name ?? "Object");
+  const name =
+    Object.getPrototypeOf(value) === null ? "[Object: null prototype]" : (value.constructor?.name ?? "Object");
   const kind = Object.prototype.toString.call(value).slice(8, -1);
   if (value instanceof Error) return traceOf(value);
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? "Invalid Date" : value.toISOString();
@@ -48,7 +55,15 @@ function format(value, depth, above) {
     parts.push(`${keyOf(key)}: ${get ? (set ? "[Getter/Setter]" : "[Getter]") : set ? "[Setter]" : inner(value[key])}`);
   }
   const size = list ? value.length : value.size;
-  const label = list ? (name === "Array" ? "" : `${name}(${size}) `) : kind === "Map" || kind === "Set" ? `${name}(${size}) ` : name === "Object" ? "" : name + " ";
+  const label = list
+    ? name === "Array"
+      ? ""
+      : `${name}(${size}) `
+    : kind === "Map" || kind === "Set"
+      ? `${name}(${size}) `
+      : name === "Object"
+        ? ""
+        : name + " ";
   return label + enclosed(parts, list ? "[]" : "{}");
 }
 

@@ -3,7 +3,8 @@
 /** Adds methods that do not exist yet. */
 function add(target, methods) {
   for (const name of Object.keys(methods)) {
-    if (!(name in target)) Object.defineProperty(target, name, { value: methods[name], writable: true, configurable: true });
+    if (!(name in target))
+      Object.defineProperty(target, name, { value: methods[name], writable: true, configurable: true });
   }
 }
 
@@ -24,7 +25,10 @@ add(Array, {
   async fromAsync(source, map, self) {
     const list = [];
     let i = 0;
-    for await (const value of typeof source[Symbol.asyncIterator] === "function" || typeof source[Symbol.iterator] === "function" ? source : Array.from(source)) {
+    for await (const value of typeof source[Symbol.asyncIterator] === "function" ||
+    typeof source[Symbol.iterator] === "function"
+      ? source
+      : Array.from(source)) {
       list.push(map ? await map.call(self, value, i) : value);
       i++;
     }
@@ -69,7 +73,11 @@ if (!globalThis.Iterator) {
   Iterator.prototype = prototype;
   Iterator.from = (source) => {
     const iterator = source[Symbol.iterator]?.() ?? source;
-    return iterator instanceof Iterator ? iterator : (function* () { yield* { [Symbol.iterator]: () => iterator }; })();
+    return iterator instanceof Iterator
+      ? iterator
+      : (function* () {
+          yield* { [Symbol.iterator]: () => iterator };
+        })();
   };
   add(globalThis, { Iterator });
 }
@@ -84,10 +92,11 @@ add(prototype, {
     for (const value of this) if (callback(value, i++)) yield value;
   },
   *take(count) {
-    if (count > 0) for (const value of this) {
-      yield value;
-      if (--count <= 0) return;
-    }
+    if (count > 0)
+      for (const value of this) {
+        yield value;
+        if (--count <= 0) return;
+      }
   },
   *drop(count) {
     for (const value of this) if (count-- <= 0) yield value;
@@ -97,7 +106,9 @@ add(prototype, {
     for (const value of this) yield* callback(value, i++);
   },
   reduce(callback, ...start) {
-    let i = 0, sum = start[0], empty = !start.length;
+    let i = 0,
+      sum = start[0],
+      empty = !start.length;
     for (const value of this) {
       sum = empty ? value : callback(sum, value, i);
       empty = false;
@@ -128,3 +139,25 @@ add(prototype, {
     for (const value of this) if (callback(value, i++)) return value;
   },
 });
+
+add(Symbol, { dispose: Symbol.for("Symbol.dispose"), asyncDispose: Symbol.for("Symbol.asyncDispose") });
+
+// QuickJS frees the target of a WeakRef at once, although the standard keeps it until the current job ends. fetch
+// would lose its response. The standard also allows never collecting a target, which suits a short-lived sandbox.
+globalThis.WeakRef = class WeakRef {
+  #target;
+  constructor(target) {
+    this.#target = target;
+  }
+  deref() {
+    return this.#target;
+  }
+};
+
+// V8 adds the name of the time zone.
+for (const name of ["toString", "toTimeString"]) {
+  const original = Date.prototype[name];
+  Date.prototype[name] = function () {
+    return original.call(this).replace(/GMT\+0000$/, "$& (Coordinated Universal Time)");
+  };
+}

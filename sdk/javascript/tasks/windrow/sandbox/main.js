@@ -1,22 +1,25 @@
 // Connects the SDK with its host. The interpreter calls the methods that install receives.
 import "./globals.js";
-import "./web.js";
+import { preload } from "./web.js";
 import { call, decode, exists, install, read } from "_windrow";
 import { clearTimers, reject, settle, untilTimer } from "./timers.js";
-import { meta, source } from "./modules.js";
+import { importEntry, meta, resolve, source } from "./modules.js";
 import { Attempt, fail } from "../src/attempt.js";
 import { ask, ENV, OUTPUT } from "../src/host.js";
 import { formatErrors } from "./inspect.js";
 import { manifest } from "../src/manifest.js";
-import { read as readFile } from "./paths.js";
-import { resolve } from "./resolve.js";
+import { optionalModules } from "./builtins.js";
+import { originalPlace, readText } from "./archive.js";
+import { parse } from "../src/json.js";
+import { requests } from "./streams.js";
+import { within } from "../src/current.js";
 import { restartClock } from "./globals.js";
 import { tasks } from "../src/task.js";
-import { trace } from "../src/errors.js";
+import { mapBundles, trace } from "../src/errors.js";
 import { watchRaces } from "../src/waits.js";
 import "../index.js";
 
-const host = { call, read };
+const host = { call, read, requests };
 const MANIFEST = "/app/windrow.json";
 
 /** Runs a function, and reports what it throws. */
@@ -37,15 +40,21 @@ function warmUp() {
     settle(attempt.run(), () => attempt.idle());
   }
   tasks.delete("warm");
+  within(undefined, () => {}); // the import is not part of an attempt
 }
 
 /** Imports the user's module, if it is there. The first call comes before it. */
 function load() {
   if (exists(MANIFEST) !== "file") return guarded(warmUp);
   return guarded(() => {
-    const { entry, env } = JSON.parse(readFile(MANIFEST));
+    const { entry, env, optional_packages: optional = [] } = JSON.parse(readText(MANIFEST));
+    for (const name of optional) optionalModules.add(name);
     Object.assign(process.env, env, JSON.parse(ask(host, ENV, "") || "{}"));
-    settle(import(`/app/${entry}`));
+    preload(readText(`/app/${entry}`));
+    settle(importEntry(`/app/${entry}`));
+    if (!/^(Etc\/)?(UTC|GMT)$/.test(process.env.TZ || "UTC")) {
+      throw new Error("TZ is not supported: Date always uses UTC, so pass timeZone to Intl or to your date library");
+    }
     clearTimers();
   });
 }
@@ -55,11 +64,12 @@ const describe = () => guarded(() => void ask(host, OUTPUT, JSON.stringify(manif
 function run() {
   restartClock();
   return guarded(() => {
-    const attempt = new Attempt(host, JSON.parse(decode(read())));
+    const attempt = new Attempt(host, parse(decode(read()), "invalid_arguments"));
     return settle(attempt.run(), () => attempt.idle(untilTimer));
   });
 }
 
 formatErrors(trace);
+mapBundles(originalPlace);
 watchRaces();
 install({ load, describe, run, resolve, source, meta, reject });

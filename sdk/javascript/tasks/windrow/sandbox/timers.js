@@ -1,8 +1,11 @@
 // Timers and the event loop. A task ends when its result is there; timers that are left do not run.
 import { now, runJobs, sleep } from "_windrow";
 import { Cancelled } from "../src/errors.js";
+import { hasStreams, Stream } from "./streams.js";
+import { running } from "../src/current.js";
 
-let timers = new Map(), next = 1;
+let timers = new Map(),
+  next = 1;
 
 class Timeout {
   constructor(callback, delay, args, repeat) {
@@ -37,25 +40,43 @@ export const setTimeout = (callback, delay, ...args) => new Timeout(callback, de
 export const setInterval = (callback, delay, ...args) => new Timeout(callback, delay, args, true);
 export const setImmediate = (callback, ...args) => new Timeout(callback, 0, args, false);
 export const clearTimeout = (timer) => void timers.delete(Number(timer ?? 0));
-export const clearInterval = clearTimeout, clearImmediate = clearTimeout;
+export const clearInterval = clearTimeout,
+  clearImmediate = clearTimeout;
 export const queueMicrotask = (callback) => void Promise.resolve().then(callback);
+
+const ticks = [];
+export const nextTick = (callback, ...args) => void ticks.push(() => callback(...args));
+
+/** Runs the callbacks of nextTick and then those of promises, as Node.js does, until there are no more. */
+function runMicrotasks() {
+  do {
+    while (ticks.length) for (const tick of ticks.splice(0)) tick();
+    runJobs();
+  } while (ticks.length);
+}
 
 /** Removes all timers. */
 export const clearTimers = () => timers.clear();
 
 /** Returns the milliseconds until the next timer, apart from one. */
-export const untilTimer = (except) => [...timers.values()].reduce((at, timer) => (timer === except ? at : Math.min(at, timer.at)), Infinity) - now();
+export const untilTimer = (except) =>
+  [...timers.values()].reduce((at, timer) => (timer === except ? at : Math.min(at, timer.at)), Infinity) - now();
 
 const LONGEST_SLEEP = 100; // milliseconds, after which the attempt looks for a cancellation
 
-/** Waits for the next timer, and runs it if it is due. It returns false if there is none. */
-function runTimer() {
+/** Waits for the next timer or stream, and serves it. It returns false if there is none. */
+function runEvent() {
+  const left = untilTimer();
+  if (Stream.poll(left)) {
+    if (left > 0) return true;
+    runMicrotasks();
+  } else {
+    if (left === Infinity) return false;
+    sleep(Math.min(left, LONGEST_SLEEP));
+  }
   let first;
   for (const timer of timers.values()) if (!first || timer.at < first.at) first = timer;
-  if (!first) return false;
-  const left = first.at - now();
-  sleep(Math.min(left, LONGEST_SLEEP));
-  if (left > LONGEST_SLEEP) return true;
+  if (!first || first.at > now()) return true;
   if (first.repeat) first.refresh();
   else timers.delete(first.id);
   first.callback(...first.args);
@@ -70,7 +91,8 @@ const unhandled = new Map(); // rejected promises without a handler, and their r
  */
 export function reject(promise, reason, handled) {
   if (!handled) return void unhandled.set(promise, reason);
-  for (const [other, error] of unhandled) if (other === promise || (error === reason && error instanceof Error)) unhandled.delete(other);
+  for (const [other, error] of unhandled)
+    if (other === promise || (error === reason && error instanceof Error)) unhandled.delete(other);
 }
 
 /**
@@ -84,7 +106,7 @@ export function settle(promise, idle = () => false) {
     (error) => (outcome = { error }),
   );
   for (;;) {
-    runJobs();
+    runMicrotasks();
     if (unhandled.size) {
       const [rejected, reason] = [...unhandled].find(([, error]) => !(error instanceof Cancelled)) ?? [...unhandled][0];
       unhandled.clear();
@@ -95,6 +117,10 @@ export function settle(promise, idle = () => false) {
       if ("error" in outcome) throw outcome.error;
       return outcome.value;
     }
-    if (!idle() && !runTimer()) throw new Error("the code waits for a promise that nothing can settle");
+    if (hasStreams() && !running())
+      throw new Error("the network is not available at import time: move the request into a task");
+    if (idle())
+      Stream.poll(0); // pools must learn which sockets a durable wait has closed before the function continues
+    else if (!runEvent()) throw new Error("the code waits for a promise that nothing can settle");
   }
 }

@@ -11,19 +11,37 @@ const invalid = (text) => Object.assign(new TypeError("Invalid URL"), { code: "E
 function parse(text, base) {
   const input = text.replace(/^[\0-\x20]+|[\0-\x20]+$/g, "").replace(/[\t\n\r]/g, "");
   const [, scheme, rest] = /^([a-z][a-z0-9+.-]*:)([^]*)$/i.exec(input) ?? [undefined, undefined, input];
-  const url = { scheme: scheme?.toLowerCase() ?? base?.scheme, user: "", password: "", host: null, port: "", path: [], query: null, fragment: null };
+  const url = {
+    scheme: scheme?.toLowerCase() ?? base?.scheme,
+    user: "",
+    password: "",
+    host: null,
+    port: "",
+    path: [],
+    query: null,
+    fragment: null,
+  };
   if (!url.scheme) throw invalid(text);
   const [, main, query, fragment] = /^([^?#]*)(?:\?([^#]*))?(?:#([^]*))?$/.exec(rest);
-  const special = isSpecial(url.scheme), slashes = special ? main.replaceAll("\\", "/") : main;
+  const special = isSpecial(url.scheme),
+    slashes = special ? main.replaceAll("\\", "/") : main;
   if (query !== undefined) url.query = percentEncode(query, special ? SPECIAL_QUERY : QUERY);
   if (fragment !== undefined) url.fragment = percentEncode(fragment, FRAGMENT);
-  const relative = !scheme || (special && scheme.toLowerCase() === base?.scheme && !slashes.startsWith(url.scheme === "file:" ? "/" : "//") && url.scheme !== "file:") || (url.scheme === "file:" && base?.scheme === "file:" && !slashes.startsWith("//"));
+  const relative =
+    !scheme ||
+    (special &&
+      scheme.toLowerCase() === base?.scheme &&
+      !slashes.startsWith(url.scheme === "file:" ? "/" : "//") &&
+      url.scheme !== "file:") ||
+    (url.scheme === "file:" && base?.scheme === "file:" && !slashes.startsWith("//"));
   if (relative && base && typeof base.path === "string") {
     if (scheme || main || query !== undefined || fragment === undefined) throw invalid(text);
     return { ...base, fragment: url.fragment };
   }
   if (slashes.startsWith("//") || (special && !relative && url.scheme !== "file:")) {
-    const [, authority, path] = /^\/*([^/]*)([^]*)$/.exec(special && url.scheme !== "file:" ? slashes : slashes.slice(2).replace(/^(?=\/)/, "\0"));
+    const [, authority, path] = /^\/*([^/]*)([^]*)$/.exec(
+      special && url.scheme !== "file:" ? slashes : slashes.slice(2).replace(/^(?=\/)/, "\0"),
+    );
     setAuthority(url, authority === "\0" ? "" : authority, special);
     url.path = segments(path, special, []);
     return url;
@@ -35,13 +53,15 @@ function parse(text, base) {
 }
 
 function setAuthority(url, text, special) {
-  const at = text.lastIndexOf("@"), place = text.slice(at + 1);
+  const at = text.lastIndexOf("@"),
+    place = text.slice(at + 1);
   if (at >= 0) {
     const [, user, password = ""] = /^([^:]*)(?::([^]*))?$/.exec(text.slice(0, at));
     [url.user, url.password] = [percentEncode(user, USER), percentEncode(password, USER)];
   }
   const [, host, port] = /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(place) ?? [];
-  if (host === undefined || (!host && (at >= 0 || port !== undefined || (special && url.scheme !== "file:")))) throw invalid(text);
+  if (host === undefined || (!host && (at >= 0 || port !== undefined || (special && url.scheme !== "file:"))))
+    throw invalid(text);
   url.host = host ? parseHost(host, special) : "";
   if (url.scheme === "file:" && (at >= 0 || port !== undefined)) throw invalid(text);
   if (url.scheme === "file:" && url.host === "localhost") url.host = "";
@@ -72,7 +92,8 @@ function segments(path, special, before) {
   if (!path) return special ? [""] : result;
   const parts = path.replace(/^\//, "").split("/");
   parts.forEach((part, i) => {
-    const last = i === parts.length - 1, dots = part.replace(/%2e/gi, ".");
+    const last = i === parts.length - 1,
+      dots = part.replace(/%2e/gi, ".");
     if (dots === "..") result.pop();
     if (dots === "." || dots === "..") return last && result.push("");
     result.push(percentEncode(part, PATH));
@@ -85,8 +106,15 @@ const pathOf = ({ path }) => (typeof path === "string" ? path : path.map((part) 
 function format(url) {
   const { scheme, user, password, host, port, path, query, fragment } = url;
   const credentials = user || password ? user + (password && ":" + password) + "@" : "";
-  const authority = host !== null ? "//" + credentials + host + (port && ":" + port) : path[0] === "" && path.length > 1 && typeof path !== "string" ? "/." : "";
-  return scheme + authority + pathOf(url) + (query === null ? "" : "?" + query) + (fragment === null ? "" : "#" + fragment);
+  const authority =
+    host !== null
+      ? "//" + credentials + host + (port && ":" + port)
+      : path[0] === "" && path.length > 1 && typeof path !== "string"
+        ? "/."
+        : "";
+  return (
+    scheme + authority + pathOf(url) + (query === null ? "" : "?" + query) + (fragment === null ? "" : "#" + fragment)
+  );
 }
 
 export class URL {
@@ -120,7 +148,10 @@ export class URL {
     return this.#url.scheme;
   }
   set protocol(text) {
-    const scheme = String(text).toLowerCase().replace(/:[^]*$/, "") + ":";
+    const scheme =
+      String(text)
+        .toLowerCase()
+        .replace(/:[^]*$/, "") + ":";
     if (!/^[a-z][a-z0-9+.-]*:$/.test(scheme) || isSpecial(scheme) !== isSpecial(this.#url.scheme)) return;
     this.#url.scheme = scheme;
     setPort(this.#url, this.#url.port);
@@ -168,7 +199,8 @@ export class URL {
   }
   set pathname(text) {
     if (typeof this.#url.path === "string") return;
-    const special = isSpecial(this.#url.scheme), path = String(text).replaceAll("?", "%3F").replaceAll("#", "%23");
+    const special = isSpecial(this.#url.scheme),
+      path = String(text).replaceAll("?", "%3F").replaceAll("#", "%23");
     this.#url.path = segments(special ? path.replaceAll("\\", "/") : path, special, []);
   }
   get search() {
@@ -176,7 +208,9 @@ export class URL {
   }
   set search(text) {
     const query = String(text).replace(/^\?/, "");
-    this.#url.query = query ? percentEncode(query.replaceAll("#", "%23"), isSpecial(this.#url.scheme) ? SPECIAL_QUERY : QUERY) : null;
+    this.#url.query = query
+      ? percentEncode(query.replaceAll("#", "%23"), isSpecial(this.#url.scheme) ? SPECIAL_QUERY : QUERY)
+      : null;
     this.#params?.replace(query);
   }
   get searchParams() {

@@ -1,11 +1,16 @@
 // Percent-encoding of URLs, and URLSearchParams.
 
-const encoder = new TextEncoder(), decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const encoder = new TextEncoder(),
+  decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 const hex = (byte) => "%" + byte.toString(16).toUpperCase().padStart(2, "0");
 
 // Characters that each part of a URL encodes, besides controls and those beyond ASCII.
-export const FRAGMENT = ' "<>`', QUERY = ' "#<>', SPECIAL_QUERY = QUERY + "'", PATH = QUERY + "?^`{}", USER = PATH + "/:;=@[\\]|";
+export const FRAGMENT = ' "<>`',
+  QUERY = ' "#<>',
+  SPECIAL_QUERY = QUERY + "'",
+  PATH = QUERY + "?^`{}",
+  USER = PATH + "/:;=@[\\]|";
 
 /** Encodes controls, characters beyond ASCII, and those of a set. */
 export function percentEncode(text, set = "") {
@@ -21,7 +26,8 @@ export function percentEncode(text, set = "") {
 
 export function percentDecode(text) {
   if (!text.includes("%")) return text;
-  const bytes = encoder.encode(text), result = new Uint8Array(bytes.length);
+  const bytes = encoder.encode(text),
+    result = new Uint8Array(bytes.length);
   let size = 0;
   for (let i = 0; i < bytes.length; i++) {
     const digits = bytes[i] === 37 ? String.fromCharCode(bytes[i + 1], bytes[i + 2]) : "";
@@ -33,7 +39,9 @@ export function percentDecode(text) {
 }
 
 const formEncode = (text) =>
-  Array.from(encoder.encode(text), (byte) => (byte === 32 ? "+" : /[*\-.0-9A-Z_a-z]/.test(String.fromCharCode(byte)) ? String.fromCharCode(byte) : hex(byte))).join("");
+  Array.from(encoder.encode(text), (byte) =>
+    byte === 32 ? "+" : /[*\-.0-9A-Z_a-z]/.test(String.fromCharCode(byte)) ? String.fromCharCode(byte) : hex(byte),
+  ).join("");
 
 const formDecode = (text) => percentDecode(text.replaceAll("+", " "));
 
@@ -55,10 +63,13 @@ export class URLSearchParams {
   }
   /** Reads a query. Only URL calls it. */
   replace(query) {
-    this.#list = query.split("&").filter(Boolean).map((part) => {
-      const at = part.indexOf("=");
-      return at < 0 ? [formDecode(part), ""] : [formDecode(part.slice(0, at)), formDecode(part.slice(at + 1))];
-    });
+    this.#list = query
+      .split("&")
+      .filter(Boolean)
+      .map((part) => {
+        const at = part.indexOf("=");
+        return at < 0 ? [formDecode(part), ""] : [formDecode(part.slice(0, at)), formDecode(part.slice(at + 1))];
+      });
   }
   /** Calls a function after each change. Only URL calls it. */
   watch(callback) {

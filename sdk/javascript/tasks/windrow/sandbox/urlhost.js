@@ -44,7 +44,8 @@ function parseIPv6(text) {
 
 function pieces(half, last) {
   if (!half) return [];
-  const parts = half.split(":"), result = [];
+  const parts = half.split(":"),
+    result = [];
   parts.forEach((part, i) => {
     if (last && i === parts.length - 1 && part.includes(".")) {
       if (!/^(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)){3}$/.test(part)) throw invalid();
@@ -59,7 +60,8 @@ function pieces(half, last) {
 }
 
 function formatIPv6(address) {
-  let start = -1, length = 1; // the longest run of zeros, if it has at least two
+  let start = -1,
+    length = 1; // the longest run of zeros, if it has at least two
   for (let i = 0; i < 8; i++) {
     let n = 0;
     while (address[i + n] === 0) n++;
@@ -72,16 +74,28 @@ function formatIPv6(address) {
 /** Encodes a domain with characters beyond ASCII. */
 function toASCII(domain) {
   if (/^[\0-\x7f]*$/.test(domain)) return domain.toLowerCase();
-  const labels = domain.normalize("NFKC").toLowerCase().normalize("NFC").replace(/[\u3002\uff0e\uff61]/g, ".").replace(/\u00ad/g, "").split(".");
+  const labels = domain
+    .normalize("NFKC")
+    .toLowerCase()
+    .normalize("NFC")
+    .replace(/[\u3002\uff0e\uff61]/g, ".")
+    .replace(/\u00ad/g, "")
+    .split(".");
   return labels.map((label) => (/^[\0-\x7f]*$/.test(label) ? label : "xn--" + punycode(label))).join(".");
 }
 
 // RFC 3492
 function punycode(label) {
   const input = Array.from(label, (c) => c.codePointAt(0));
-  let output = input.filter((c) => c < 128).map((c) => String.fromCharCode(c)).join("");
+  let output = input
+    .filter((c) => c < 128)
+    .map((c) => String.fromCharCode(c))
+    .join("");
   const basic = output.length;
-  let handled = basic, n = 128, delta = 0, bias = 72;
+  let handled = basic,
+    n = 128,
+    delta = 0,
+    bias = 72;
   if (basic) output += "-";
   while (handled < input.length) {
     const next = Math.min(...input.filter((c) => c >= n));

@@ -1,6 +1,17 @@
 // Runs one attempt of a task and reports its outcome to the host.
 import { ask, CANCELLED, FAIL, LOG, OUTPUT, REMAINING, WAIT } from "./host.js";
-import { Cancelled, Fatal, InvalidArguments, InvalidResult, Skip, SoftTimeout, failure, lineOf, trace } from "./errors.js";
+import { stringify } from "./json.js";
+import {
+  Cancelled,
+  Fatal,
+  InvalidArguments,
+  InvalidResult,
+  Skip,
+  SoftTimeout,
+  failure,
+  lineOf,
+  trace,
+} from "./errors.js";
 import { argumentsOf } from "./input.js";
 import { loadFiles, offerFiles } from "./files.js";
 import { Waits } from "./waits.js";
@@ -73,7 +84,8 @@ export class Attempt {
   /** Aborts the signal at a cancellation. That counts as received only once the function looks at the signal: it may no longer use it. */
   #abortIfCancelled() {
     if (!this.#abort || this.#isAborted || this.isCancelled || !ask(this.host, CANCELLED)) return false;
-    const { signal } = this.#abort, reason = new Cancelled("the task was cancelled");
+    const { signal } = this.#abort,
+      reason = new Cancelled("the task was cancelled");
     for (const [name, value] of Object.entries({ aborted: true, reason })) {
       const get = () => {
         this.#acknowledge();
@@ -111,7 +123,9 @@ export class Attempt {
   #finish(result) {
     for (const place of this.#unstarted?.values() ?? []) {
       const fix = "add .delay(), or .delay().get() to wait for its result. Build it only where you start it";
-      throw new Fatal(`${lineOf(place)}: this line builds a canvas, but the task never starts it: ${fix}`, { type: "invalid_task" });
+      throw new Fatal(`${lineOf(place)}: this line builds a canvas, but the task never starts it: ${fix}`, {
+        type: "invalid_task",
+      });
     }
     if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
   }
@@ -141,7 +155,7 @@ export class Attempt {
   #settle() {
     ask(this.host, REMAINING); // the soft time limit cannot interrupt a task that has returned
     try {
-      ask(this.host, this.suspension.operation, JSON.stringify(this.suspension.data));
+      ask(this.host, this.suspension.operation, stringify(this.suspension.data));
     } catch (error) {
       throw new Fatal(`the task cannot wait: ${error.message}`, { type: "invalid_wait" });
     }
@@ -151,7 +165,7 @@ export class Attempt {
 function encoded(result) {
   let text;
   try {
-    text = JSON.stringify(result);
+    text = stringify(result);
   } catch (error) {
     throw new InvalidResult(`the result cannot be converted to JSON: ${error.message}`);
   }
@@ -166,7 +180,8 @@ export function fail(host, error) {
     report.trace = trace(error);
     ask(host, LOG, report.trace + "\n");
   }
-  if (error instanceof SoftTimeout) ask(host, REMAINING); // the host records soft_timeout, as the task knows its limit
+  if (error instanceof SoftTimeout)
+    ask(host, REMAINING); // the host records soft_timeout, as the task knows its limit
   else if (!isMemory(error)) ask(host, FAIL, fitting(report)); // otherwise, the host records out_of_memory with the limit
   return 1;
 }
@@ -178,9 +193,11 @@ const LIMIT = 4096; // bytes of an encoded failure
 /** Encodes a failure within the limit. It removes the middle of the trace, and then of the message. */
 function fitting(report) {
   for (;;) {
-    const text = JSON.stringify(report), over = new TextEncoder().encode(text).length - LIMIT;
+    const text = JSON.stringify(report),
+      over = new TextEncoder().encode(text).length - LIMIT;
     if (over <= 0) return text;
-    const longest = report.trace ? "trace" : "message", value = report[longest];
+    const longest = report.trace ? "trace" : "message",
+      value = report[longest];
     const keep = Math.max(0, Math.floor((value.length - Math.max(over / 4, 1) - 8) / 2));
     report[longest] = keep ? `${value.slice(0, keep)} … ${value.slice(-keep)}`.toWellFormed() : "";
   }

@@ -49,10 +49,12 @@ export function formOf(canvas) {
 const forms = (canvases) => (canvases.length === 1 && Array.isArray(canvases[0]) ? canvases[0] : canvases).map(formOf);
 
 /** Returns a call of one task. In a chain, the result of the previous task comes before its arguments. */
-export const signature = (task, args, more) => new Canvas({ task, ...(args.length && { args: toJSON(args) }), ...more });
+export const signature = (task, args, more) =>
+  new Canvas({ task, ...(args.length && { args: toJSON(args) }), ...more });
 
 /** Returns a map, starmap or chunks of one task. */
-export const mapped = (kind, task, items, more) => new Canvas({ [kind]: { task: { task }, items: toJSON([...items]), ...more } });
+export const mapped = (kind, task, items, more) =>
+  new Canvas({ [kind]: { task: { task }, items: toJSON([...items]), ...more } });
 
 /** Runs canvases one after another. Each receives the result of the one before. */
 export const chain = (...canvases) => new Canvas({ chain: forms(canvases) });

@@ -1,5 +1,6 @@
 // What a running task can know and report.
 import { ask, KEEP, KEPT, PROGRESS, REMAINING } from "./host.js";
+import { parse, stringify } from "./json.js";
 import { current } from "./current.js";
 import { Result } from "./run.js";
 
@@ -95,11 +96,11 @@ export function progress(done, total, note) {
 
 /** Stores a value for the next attempts at the task. Null deletes it. */
 export function saveCheckpoint(value) {
-  ask(current().host, KEEP, value === undefined || value === null ? undefined : JSON.stringify(value));
+  ask(current().host, KEEP, value === undefined || value === null ? undefined : stringify(value));
 }
 
 /** Returns the latest checkpoint of this or an earlier attempt, or null. */
 export function loadCheckpoint() {
   const text = ask(current().host, KEPT);
-  return text ? JSON.parse(text) : null;
+  return text ? parse(text) : null;
 }

@@ -10,4 +10,5 @@ export function duration(value, name) {
 }
 
 /** Returns the milliseconds of a duration. */
-export const milliseconds = (text) => [...text.matchAll(part)].reduce((sum, [, number, unit]) => sum + number * units[unit], 0);
+export const milliseconds = (text) =>
+  [...text.matchAll(part)].reduce((sum, [, number, unit]) => sum + number * units[unit], 0);

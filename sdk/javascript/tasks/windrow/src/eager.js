@@ -11,8 +11,12 @@ export async function runCanvas(canvas, runTask, previous = []) {
   }
   if (canvas.group) return each(canvas.group, (part) => run(part, previous));
   if (canvas.chord) return run(canvas.chord.body, [await each(canvas.chord.header, (part) => run(part, previous))]);
-  if (canvas.map) return each(itemsOf(canvas.map, previous), (item) => run({ ...canvas.map.task, args: [item, ...(canvas.map.task.args ?? [])] }));
-  const { task, size } = canvas.starmap ?? canvas.chunks, items = itemsOf(canvas.starmap ?? canvas.chunks, previous);
+  if (canvas.map)
+    return each(itemsOf(canvas.map, previous), (item) =>
+      run({ ...canvas.map.task, args: [item, ...(canvas.map.task.args ?? [])] }),
+    );
+  const { task, size } = canvas.starmap ?? canvas.chunks,
+    items = itemsOf(canvas.starmap ?? canvas.chunks, previous);
   const results = await each(items, (args) => run({ ...task, args: [...args, ...(task.args ?? [])] }));
   if (!size) return results;
   return Array.from({ length: Math.ceil(results.length / size) }, (_, i) => results.slice(i * size, (i + 1) * size));

@@ -87,6 +87,7 @@ export function failure(error) {
 }
 
 function messageOf(error) {
+  if (error?.message === "fetch failed" && error.cause) return `fetch failed: ${messageOf(error.cause)}`;
   if (error instanceof Error) return error.message || error.name;
   try {
     return typeof error === "object" ? JSON.stringify(error) : String(error);
@@ -95,11 +96,23 @@ function messageOf(error) {
   }
 }
 
+let originalPlace; // only a sandbox runs bundles
+
+/** Sets the function that finds a bundle's line and column in the user's files. */
+export const mapBundles = (find) => (originalPlace = find);
+
+/** Replaces the places in a bundle that a text names with those in the user's files. */
+export const inSources = (text) =>
+  text.replace(
+    /(\/app\/.*?\.bundle\.mjs):(\d+)(?::(\d+))?/g,
+    (place, bundle, line, column = Infinity) => originalPlace?.(bundle, Number(line), Number(column)) ?? place,
+  );
+
 /** Returns the text of an error with its stack and its causes, without the frames of this SDK. */
 export function trace(error, depth = 0) {
   if (!(error instanceof Error)) return messageOf(error);
   const head = error.message ? `${error.name}: ${error.message}` : error.name;
-  let stack = String(error.stack ?? "");
+  let stack = inSources(String(error.stack ?? ""));
   if (stack.startsWith(error.name)) stack = stack.slice(stack.indexOf("\n    at ") + 1 || stack.length);
   const frames = stack.split("\n").filter((line) => line.trim() && !/\/sdk\/windrow\/|node:internal/.test(line));
   const lines = [head, ...frames.map((line) => line.replace("/app/", "")).slice(0, 30)];
@@ -110,7 +123,11 @@ export function trace(error, depth = 0) {
 
 /** Returns the file and line of the user's code that is nearest to an error, such as "tasks.js:12". */
 export function lineOf(error) {
-  const frames = String(error.stack ?? "").split("\n").filter((line) => /^\s+at /.test(line));
-  const own = frames.find((line) => /:\d+/.test(line) && !/\/windrow\/(src|sandbox)\/|node:internal/.test(line));
+  const frames = inSources(String(error.stack ?? ""))
+    .split("\n")
+    .filter((line) => /^\s+at /.test(line));
+  const own = frames.find(
+    (line) => /:\d+/.test(line) && !/\/windrow\/(src|sandbox|platform)\/|node:internal/.test(line),
+  );
   return own?.match(/([^\s(]+?:\d+)(:\d+)?\)?$/)?.[1].replace(/^\/app\/|^file:\/\//, "") ?? "its function";
 }

@@ -10,7 +10,9 @@ const NEWLINE = 10;
 function nameOf(path) {
   const name = path.startsWith(FOLDER) ? path.slice(FOLDER.length) : path;
   if (name.split("/").some((part) => part === "" || part === "." || part === "..")) {
-    throw new TypeError(`${JSON.stringify(path)} is not a valid file name: use one such as "out.csv" or "/tmp/out.csv"`);
+    throw new TypeError(
+      `${JSON.stringify(path)} is not a valid file name: use one such as "out.csv" or "/tmp/out.csv"`,
+    );
   }
   return name;
 }
@@ -25,7 +27,10 @@ export function bytesOf(data) {
 
 function contentOf(path) {
   const content = current().files.get(nameOf(path));
-  if (!content) throw Object.assign(new Error(`there is no file ${JSON.stringify(path)}: add it to the files of the call`), { code: "ENOENT" });
+  if (!content)
+    throw Object.assign(new Error(`there is no file ${JSON.stringify(path)}: add it to the files of the call`), {
+      code: "ENOENT",
+    });
   return content;
 }
 
@@ -76,7 +81,7 @@ class Changes {
 
   /** Copies the content of the change to target, or skips it if there is none. */
   content(size, target) {
-    for (let done = 0; done < size; ) {
+    for (let done = 0; done < size;) {
       if (!this.#fill()) throw new Error("the files of the task are incomplete");
       const piece = this.#take(size - done);
       target?.set(piece, done);

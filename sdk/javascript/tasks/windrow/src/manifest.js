@@ -18,7 +18,12 @@ const prefixed = (kind, names) => [names].flat().map((name) => `${kind}:${name}`
 
 function entry({ name, options }) {
   const { description, params, capabilities = [], connections = [], secrets = [], network = [], ...defaults } = options;
-  const needs = [...capabilities, ...prefixed("connection", connections), ...prefixed("secret", secrets), ...prefixed("network", network)];
+  const needs = [
+    ...capabilities,
+    ...prefixed("connection", connections),
+    ...prefixed("secret", secrets),
+    ...prefixed("network", network),
+  ];
   try {
     return {
       name,

@@ -36,8 +36,16 @@ export function checkOrder({ steps, groups, members, parallel, alternatives, ret
 
   const related = steps.map((_, i) => before[i] | after[i]);
   const path = (names, neighbours) => union(names.flatMap(members).map((i) => bit(i) | neighbours[i]));
-  for (const names of parallel) addUnrelated(related, names.map((name) => path([name], before)));
-  for (const sides of alternatives) addUnrelated(related, sides.map((side) => path(side, after)));
+  for (const names of parallel)
+    addUnrelated(
+      related,
+      names.map((name) => path([name], before)),
+    );
+  for (const sides of alternatives)
+    addUnrelated(
+      related,
+      sides.map((side) => path(side, after)),
+    );
 
   const used = new Set([...returned, ...steps.flatMap((step) => step.inputs)]);
   for (const [i, step] of steps.entries()) {
@@ -70,7 +78,8 @@ function canBeSkippedAlone(first, second) {
 
 /** Returns the numbers of the steps for which each step waits. Steps that wait for a group do not wait for its teardowns. */
 function dependencies(steps, groups, members) {
-  const awaited = (names = []) => names.flatMap((name) => members(name).filter((i) => !(name in groups && steps[i].node.teardown_of)));
+  const awaited = (names = []) =>
+    names.flatMap((name) => members(name).filter((i) => !(name in groups && steps[i].node.teardown_of)));
   const upstream = steps.map(({ node, inputs }) => [...inputs, ...awaited(node.after), ...awaited(node.teardown_of)]);
   for (const [path, { after }] of Object.entries(groups)) {
     for (const i of members(path)) upstream[i].push(...awaited(after));
@@ -98,7 +107,8 @@ function closures(upstream) {
 
 /** Allows two steps to be unordered if each is on one of the paths that does not have the other. */
 function addUnrelated(related, paths) {
-  let seen = 0n, shared = 0n;
+  let seen = 0n,
+    shared = 0n;
   for (const path of paths) {
     shared |= seen & path;
     seen |= path;

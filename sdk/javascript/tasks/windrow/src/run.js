@@ -1,5 +1,6 @@
 // Tasks that run tasks, and wait for them without a worker slot.
 import { ask, DEFER, REPLACE, SPAWN } from "./host.js";
+import { stringify } from "./json.js";
 import { current } from "./current.js";
 import { duration, milliseconds } from "./duration.js";
 import { ended } from "./waits.js";
@@ -7,7 +8,8 @@ import { RunError, TimeoutError } from "./errors.js";
 
 const limit = (timeout) => (timeout === undefined ? Infinity : milliseconds(duration(timeout, "timeout")));
 
-const hasOnly = (options, ...names) => typeof options === "object" && Object.keys(options).every((name) => names.includes(name));
+const hasOnly = (options, ...names) =>
+  typeof options === "object" && Object.keys(options).every((name) => names.includes(name));
 
 /** A child run that a task has started, with its result. */
 export class Result {
@@ -19,7 +21,8 @@ export class Result {
   }
   /** The state, such as "success". It changes only while the task waits. To learn of that, it waits for a moment itself. */
   get state() {
-    const { waits } = current(), run = this.#known;
+    const { waits } = current(),
+      run = this.#known;
     if (!ended(run) && run.knownAt !== waits.count) waits.ask([run], [], 0);
     return run.state;
   }
@@ -30,7 +33,8 @@ export class Result {
   /** Returns the result of the run, and waits for it without a worker slot. */
   get(options = {}) {
     if (!hasOnly(options, "timeout")) throw new TypeError('get accepts only a timeout: get({ timeout: "1h" })');
-    const run = this.#known, { timeout } = options;
+    const run = this.#known,
+      { timeout } = options;
     return current().waits.add({ run, after: limit(timeout) }, () => {
       if (!ended(run)) throw new TimeoutError(`run ${this.id} has not ended within ${timeout}`);
       if (run.state === "success" && !run.error) return run.result ?? null; // the result can be too large
@@ -56,7 +60,7 @@ export function sendSignal(id, name, content = null) {
 /** Starts a run. */
 export function start(canvas) {
   const { host, waits } = current();
-  return new Result({ id: ask(host, SPAWN, JSON.stringify(canvas)), state: "queued", knownAt: waits.count });
+  return new Result({ id: ask(host, SPAWN, stringify(canvas)), state: "queued", knownAt: waits.count });
 }
 
 /** Waits without a worker slot, for a duration or until a Date. */
@@ -71,7 +75,9 @@ export function sleep(time) {
 /** Waits for a signal to this task without a worker slot, and returns its content, or true if it has none. */
 export function waitFor(name, options = {}) {
   if (typeof name !== "string" || !hasOnly(options, "timeout", "default")) {
-    throw new TypeError('waitFor accepts the name of a signal and two options: waitFor("paid", { timeout: "1h", default: null })');
+    throw new TypeError(
+      'waitFor accepts the name of a signal and two options: waitFor("paid", { timeout: "1h", default: null })',
+    );
   }
   return current().waits.add({ signal: name, after: limit(options.timeout) }, (signal) => {
     if (signal) return signal.value ?? true;
@@ -85,8 +91,13 @@ export function waitFor(name, options = {}) {
  * something now and then. context.state has the state in the next call, and context.runs the runs.
  */
 export function defer({ state = null, after, runs = [] } = {}) {
-  if (!runs.length && after === undefined) throw new TypeError('defer needs something to wait for: set runs, or after such as "10m"');
-  const data = { state: { state }, ...(runs.length && { wait: runs.map((run) => run.id) }), ...(after !== undefined && { after: duration(after, "after") }) };
+  if (!runs.length && after === undefined)
+    throw new TypeError('defer needs something to wait for: set runs, or after such as "10m"');
+  const data = {
+    state: { state },
+    ...(runs.length && { wait: runs.map((run) => run.id) }),
+    ...(after !== undefined && { after: duration(after, "after") }),
+  };
   return current().suspend({ operation: DEFER, data });
 }
 

@@ -15,6 +15,7 @@ export function timing({ schedule, timezone, ...options }) {
 /** Runs a canvas at the ticks of a schedule: schedule("nightly", { cron: "0 3 * * *" }, report.s(1)). */
 export function schedule(name, when, canvas) {
   if (schedules.has(name)) throw new DefinitionError(`two schedules are called ${name}: rename one of them`);
-  const form = formOf(canvas), options = typeof when === "string" ? { cron: when } : wire(when);
+  const form = formOf(canvas),
+    options = typeof when === "string" ? { cron: when } : wire(when);
   schedules.set(name, { name, ...options, ...(form.task ? form : { canvas: form }) });
 }

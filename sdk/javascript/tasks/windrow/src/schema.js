@@ -23,7 +23,9 @@ export function optional(schema) {
 
 /** An object with these properties and no others. */
 export function object(properties, options) {
-  const required = Object.keys(properties).filter((name) => !optionals.has(properties[name]) && !("default" in properties[name]));
+  const required = Object.keys(properties).filter(
+    (name) => !optionals.has(properties[name]) && !("default" in properties[name]),
+  );
   return {
     type: "object",
     properties,

@@ -1,5 +1,6 @@
 // Secrets and variables of the namespace.
 import { ask, SECRET, VARIABLE } from "./host.js";
+import { parse } from "./json.js";
 import { current } from "./current.js";
 
 /** Returns the value of a secret that the task names in its option secrets. */
@@ -8,5 +9,5 @@ export const secret = (name) => ask(current().host, SECRET, name);
 /** Returns the value of a variable, or undefined if it does not exist. */
 export function variable(name) {
   const text = ask(current().host, VARIABLE, name);
-  return text ? JSON.parse(text) : undefined;
+  return text ? parse(text) : undefined;
 }

@@ -1,7 +1,7 @@
 // Checks the source of a workflow's function for what a value cannot intercept while the function runs.
 //
 // The sandbox has no parser, so these checks match patterns in the text. They do not see inside other functions.
-import { DefinitionError } from "./errors.js";
+import { DefinitionError, inSources } from "./errors.js";
 import { ALLOWED } from "./value.js";
 
 const IDENTIFIER = /[A-Za-z_]\w*/g;
@@ -25,7 +25,10 @@ export function checkSource(add, stepNames) {
   }
   const changing = code.match(CHANGING)?.[0];
   if (changing) {
-    refuse(changing, `${changing} would keep the value that it has at the upload: call it in a task, or use workflow.run.logical_date`);
+    refuse(
+      changing,
+      `${changing} would keep the value that it has at the upload: call it in a task, or use workflow.run.logical_date`,
+    );
   }
   const test = testOfValue(code, stepNames);
   if (test) {
@@ -38,7 +41,7 @@ export function checkSource(add, stepNames) {
 function placeOf(add, beginning) {
   const lines = lineBreaks(beginning).length;
   if (!add.fileName) return `line ${lines + 1} of its function: `; // unlike the sandbox, Node.js does not tell where a function is
-  return `${add.fileName.replace(/^\/app\//, "")}:${add.lineNumber + lines}: `;
+  return inSources(`${add.fileName}:${add.lineNumber + lines}: `).replace(/^\/app\//, "");
 }
 
 const lineBreaks = (text) => text.replace(/[^\n]/g, "");
@@ -53,19 +56,25 @@ function codeOf(add) {
 
 /** Returns the first place where the code tests a parameter, a step or a variable that holds one, or undefined. */
 function testOfValue(code, stepNames) {
-  const parameter = code.match(/^(?:[\w\s]*\(([^)]*)\)|(\w+)\s*=>)/)?.slice(1).join("") ?? "";
+  const parameter =
+    code
+      .match(/^(?:[\w\s]*\(([^)]*)\)|(\w+)\s*=>)/)
+      ?.slice(1)
+      .join("") ?? "";
   const patterns = [parameter.replace(/=\s*\{\s*\}\s*$/, "")]; // that bind values, such as "sales" or "{ total }"
   const variables = new Set(boundBy(parameter));
   for (const [, pattern, source, method] of code.matchAll(DECLARATION)) {
-    const isStep = stepNames.includes(source) && (method === undefined || method === "map");
-    if (!isStep && source !== "workflow" && !variables.has(source)) continue;
+    const original = source.replace(/\d+$/, ""); // bundling numbers the names that several files use
+    const isStep =
+      (stepNames.includes(source) || stepNames.includes(original)) && (method === undefined || method === "map");
+    if (!isStep && original !== "workflow" && !variables.has(source)) continue;
     patterns.push(pattern);
     for (const name of boundBy(pattern)) variables.add(name);
   }
   const withDefault = patterns.find((pattern) => pattern.includes("="));
   if (withDefault) return withDefault;
 
-  const calls = stepNames.filter((name) => /^\w+$/.test(name)).map((name) => `${name}\\([^()]*\\)`);
+  const calls = stepNames.filter((name) => /^\w+$/.test(name)).map((name) => `${name}\\d*\\([^()]*\\)`);
   const starts = [...[...variables].map((name) => `${name}\\b`), ...new Set(calls)];
   if (!starts.length) return undefined;
   const value = `(?<![\\w.])(?:${starts.join("|")})(?:\\??\\.\\w+|\\[\\w*\\])*`;

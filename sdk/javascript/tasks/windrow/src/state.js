@@ -1,5 +1,6 @@
 // Values that outlive a task, such as cursors and counters.
 import { ask, CHANGE, COMMIT, GET } from "./host.js";
+import { parse, stringify } from "./json.js";
 import { current } from "./current.js";
 import { duration } from "./duration.js";
 import { HostError, Retry } from "./errors.js";
@@ -18,7 +19,7 @@ class State {
   }
   get(key, otherwise = null) {
     const text = this.#read(key);
-    return text ? JSON.parse(text) : otherwise;
+    return text ? parse(text) : otherwise;
   }
   has(key) {
     return this.#read(key) !== "";
@@ -40,14 +41,19 @@ class State {
     this.#change({ key, delete: true });
   }
   #change(change, ttl) {
-    ask(current().host, CHANGE, JSON.stringify({ ...change, shared: this.#shared, ...(ttl !== undefined && { ttl: duration(ttl, "ttl") }) }));
+    ask(
+      current().host,
+      CHANGE,
+      stringify({ ...change, shared: this.#shared, ...(ttl !== undefined && { ttl: duration(ttl, "ttl") }) }),
+    );
   }
   /** Makes all changes of this attempt take effect now. They stay, even if the attempt fails later. */
   commit() {
     try {
       ask(current().host, COMMIT);
     } catch (error) {
-      if (error instanceof HostError && error.code === CONFLICT) throw new Retry(error.message, { type: "state_conflict" });
+      if (error instanceof HostError && error.code === CONFLICT)
+        throw new Retry(error.message, { type: "state_conflict" });
       throw error;
     }
   }

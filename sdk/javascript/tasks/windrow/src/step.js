@@ -46,7 +46,9 @@ export function addSides(branch, sides) {
 /** Refuses the rule with which a step would ignore the order that the function gives it. */
 export function checkTriggerRule(options) {
   if (wire(options).trigger_rule === "always") {
-    throw new DefinitionError('a step with the rule "always" waits for nothing, and starts with the run: use triggerRule: "all_done"');
+    throw new DefinitionError(
+      'a step with the rule "always" waits for nothing, and starts with the run: use triggerRule: "all_done"',
+    );
   }
 }
 
@@ -59,7 +61,14 @@ function settings({ teardownOf, ...options }) {
 /** Adds a step. As a value, it is the step's result, so that steps that use it run after it. */
 export function addStep(name, node) {
   const { steps, path, conditions } = current();
-  const entry = { task: name, name: name.replace(/\W/g, "_"), named: false, node: { ...node }, blocks: [...conditions], line: lineOf(new Error()) };
+  const entry = {
+    task: name,
+    name: name.replace(/\W/g, "_"),
+    named: false,
+    node: { ...node },
+    blocks: [...conditions],
+    line: lineOf(new Error()),
+  };
   const id = `\ufdd2${steps.length}\ufdd3`;
   steps.push(entry);
   if (path) entry.node.group = path;
@@ -90,7 +99,8 @@ export function addStep(name, node) {
 /** Puts the steps that a function adds into a group. The options apply to all of them. */
 export function group(name, options, add) {
   if (typeof options === "function") [options, add] = [{}, options];
-  const { groups, path: above } = current(), path = above ? `${above}.${name}` : name;
+  const { groups, path: above } = current(),
+    path = above ? `${above}.${name}` : name;
   if (Object.hasOwn(groups, path)) throw new DefinitionError(`two groups are called ${path}: rename one of them`);
   groups[path] = settings(options);
   builder.path = path;
@@ -123,7 +133,9 @@ function run(add, ...args) {
 }
 
 const notOrdinary = () =>
-  new DefinitionError("its function must not be async or a generator, because it only lists the steps. To await results, write a durable function with task");
+  new DefinitionError(
+    "its function must not be async or a generator, because it only lists the steps. To await results, write a durable function with task",
+  );
 
 /** Calls the function of a workflow, and returns its steps and groups as in a definition. */
 export function build(add, defaults) {
@@ -141,7 +153,9 @@ export function build(add, defaults) {
     check(builder, final, returned, defaults);
     const built = definition(builder, final);
     for (const place of droppedCanvases.values()) {
-      throw new DefinitionError(`${lineOf(place)}: this line builds a canvas, which adds no step: call the task itself, as in price(order)`);
+      throw new DefinitionError(
+        `${lineOf(place)}: this line builds a canvas, which adds no step: call the task itself, as in price(order)`,
+      );
     }
     return built;
   } finally {
@@ -164,11 +178,13 @@ function atItsLine(call) {
 
 /** Returns the name of each step. A name that is taken gets a number. */
 function finalNames(steps) {
-  const taken = new Set(steps.filter((step) => step.named).map((step) => step.name)), final = [];
+  const taken = new Set(steps.filter((step) => step.named).map((step) => step.name)),
+    final = [];
   for (const { name: wanted, named, line } of steps) {
     let name = wanted;
     for (let n = 2; !named && taken.has(name); n++) name = `${wanted}_${n}`;
-    if (named && final.includes(name)) throw new DefinitionError(`${line}: two steps are called ${name}: rename one of them`);
+    if (named && final.includes(name))
+      throw new DefinitionError(`${line}: two steps are called ${name}: rename one of them`);
     taken.add(name);
     final.push(name);
   }
@@ -177,7 +193,12 @@ function finalNames(steps) {
 
 /** Checks that the graph means what its function seems to say. */
 function check({ steps: entries, groups, parallel, alternatives }, final, returned, defaults) {
-  const numbers = new Map(final.flatMap((name, i) => [[name, i], [`\ufdd2${i}\ufdd3`, i]]));
+  const numbers = new Map(
+    final.flatMap((name, i) => [
+      [name, i],
+      [`\ufdd2${i}\ufdd3`, i],
+    ]),
+  );
   const members = (name) => {
     if (numbers.has(name)) return [numbers.get(name)];
     return entries.flatMap(({ node }, i) => (`${node.group}.`.startsWith(`${name}.`) ? [i] : []));
@@ -188,15 +209,25 @@ function check({ steps: entries, groups, parallel, alternatives }, final, return
     return { ...step, inputs: [...marked, ...[...text.matchAll(written)].flatMap(([, a, b]) => members(a ?? b))] };
   });
   for (const step of steps) {
-    const around = Object.entries(groups).flatMap(([path, options]) => (`${step.node.group}.`.startsWith(`${path}.`) ? [options] : []));
+    const around = Object.entries(groups).flatMap(([path, options]) =>
+      `${step.node.group}.`.startsWith(`${path}.`) ? [options] : [],
+    );
     const hasRule = step.node.teardown_of || [step.node, ...around, defaults].some((options) => options.trigger_rule);
-    const precedes = (step.node.after ?? []).map((name) => numbers.get(name)).filter((i) => i !== undefined && !step.inputs.includes(i));
+    const precedes = (step.node.after ?? [])
+      .map((name) => numbers.get(name))
+      .filter((i) => i !== undefined && !step.inputs.includes(i));
     if (!hasRule) for (const i of precedes) checkBlocks(steps[i], step);
   }
-  const awaited = new Set([...steps.map(({ node }) => node), ...Object.values(groups)].flatMap(({ after = [] }) => after.flatMap(members)));
+  const awaited = new Set(
+    [...steps.map(({ node }) => node), ...Object.values(groups)].flatMap(({ after = [] }) => after.flatMap(members)),
+  );
   for (const i of steps.flatMap(({ inputs }) => inputs)) awaited.add(i);
   const last = steps.flatMap(({ node }, i) => (awaited.has(i) || node.teardown_of ? [] : [i]));
-  const results = returnedSteps(returned, last.map((i) => final[i]), (step) => final[members(names.get(step))[0]]);
+  const results = returnedSteps(
+    returned,
+    last.map((i) => final[i]),
+    (step) => final[members(names.get(step))[0]],
+  );
   checkOrder({ steps, groups, members, parallel, alternatives, returned: results.flatMap(members) });
 }
 
@@ -214,7 +245,8 @@ function returnedSteps(returned, last, nameOf) {
   const isObject = !isValue(returned) && returned?.constructor === Object;
   const given = isValue(returned) ? [[last[0], returned]] : isObject ? Object.entries(returned) : [];
   if (!given.some(([, part]) => isValue(part))) return [];
-  if (given.length === last.length && given.every(([name, step]) => last.includes(name) && nameOf(step) === name)) return last;
+  if (given.length === last.length && given.every(([name, step]) => last.includes(name) && nameOf(step) === name))
+    return last;
   throw new DefinitionError(
     `the result of a run comes from its last steps (${last.join(", ")}), but the function returns something else: ` +
       "return nothing, a step that runs after all others, or an object with these keys",
@@ -223,7 +255,14 @@ function returnedSteps(returned, last, nameOf) {
 
 /** Returns the steps and groups with their final names. */
 function definition({ steps, groups }, final) {
-  const text = JSON.stringify({ tasks: Object.fromEntries(steps.map(({ node }, i) => [final[i], node])), ...(Object.keys(groups).length && { groups }) });
+  const text = JSON.stringify({
+    tasks: Object.fromEntries(steps.map(({ node }, i) => [final[i], node])),
+    ...(Object.keys(groups).length && { groups }),
+  });
   // A name is part of a JSON text here, so the quotes of ["my-step"] need a backslash.
-  return JSON.parse(text.replace(mark, (_, inExpression, i) => (inExpression ? "tasks" + JSON.stringify(member(final[i])).slice(1, -1) : final[i])));
+  return JSON.parse(
+    text.replace(mark, (_, inExpression, i) =>
+      inExpression ? "tasks" + JSON.stringify(member(final[i])).slice(1, -1) : final[i],
+    ),
+  );
 }

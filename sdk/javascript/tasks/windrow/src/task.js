@@ -18,7 +18,9 @@ const valid = /^[A-Za-z_][A-Za-z0-9_.-]{0,254}$/;
 export function task(name, options, handler) {
   if (typeof options === "function") [options, handler] = [{}, options];
   if (typeof name !== "string" || !valid.test(name)) {
-    throw new DefinitionError(`${JSON.stringify(name)} is not a name for a task: use letters, digits, _, . and -, and start with a letter`);
+    throw new DefinitionError(
+      `${JSON.stringify(name)} is not a name for a task: use letters, digits, _, . and -, and start with a letter`,
+    );
   }
   if (typeof handler !== "function") throw new DefinitionError(`task ${name}: the last argument must be its function`);
   if (tasks.has(name)) throw new DefinitionError(`two tasks are called ${name}: rename one of them`);
@@ -29,9 +31,14 @@ export function task(name, options, handler) {
 
 /** Returns a task of another module, to start it or to use it in a workflow: external("mail.send").delay("ann"). */
 export function external(name) {
-  return create(name.slice(name.indexOf(".") + 1), name, () => {
-    throw new TypeError(`${name} is a task of another module: start it with delay, or use it in a workflow`);
-  }, {});
+  return create(
+    name.slice(name.indexOf(".") + 1),
+    name,
+    () => {
+      throw new TypeError(`${name} is a task of another module: start it with delay, or use it in a workflow`);
+    },
+    {},
+  );
 }
 
 function create(name, fullName, handler, options) {
@@ -47,7 +54,8 @@ function create(name, fullName, handler, options) {
     /** Starts the task from another task, and returns its run. */
     delay: (...args) => call.s(...args).delay(),
     /** Runs the task for each item: as a step of a workflow, or else as a canvas. */
-    map: (items, settings) => (isBuilding() ? each(name, { task: fullName }, items, settings) : mapped("map", fullName, items)),
+    map: (items, settings) =>
+      isBuilding() ? each(name, { task: fullName }, items, settings) : mapped("map", fullName, items),
     starmap: (items) => mapped("starmap", fullName, items),
     chunks: (items, size) => mapped("chunks", fullName, items, { size }),
   };

@@ -1,10 +1,30 @@
 // The host of tasks in tests. It records what a task reports, and runs its children at once.
 import {
-  CANCELLED, CHANGE, COMMIT, DEFER, DISCARD, EMIT, EVENTS, FAIL, GET, KEEP, KEPT, LOG, OUTPUT, PROGRESS, REMAINING, REPLACE, SECRET, SPAWN, VARIABLE, WAIT,
+  CANCELLED,
+  CHANGE,
+  COMMIT,
+  DEFER,
+  DISCARD,
+  EMIT,
+  EVENTS,
+  FAIL,
+  GET,
+  KEEP,
+  KEPT,
+  LOG,
+  OUTPUT,
+  PROGRESS,
+  REMAINING,
+  REPLACE,
+  SECRET,
+  SPAWN,
+  VARIABLE,
+  WAIT,
 } from "./host.js";
 import { runCanvas } from "./eager.js";
 
-const encoder = new TextEncoder(), decoder = new TextDecoder();
+const encoder = new TextEncoder(),
+  decoder = new TextDecoder();
 
 /** What a task has done. */
 class Outcome {
@@ -24,7 +44,9 @@ class Outcome {
   /** The result as a caller sees it. If the task failed, reading it throws. */
   get result() {
     if (!this.error) return this.#result;
-    throw Object.assign(new Error(`the task failed: ${this.error.type}: ${this.error.message}\n${this.log}`), { type: this.error.type });
+    throw Object.assign(new Error(`the task failed: ${this.error.type}: ${this.error.message}\n${this.log}`), {
+      type: this.error.type,
+    });
   }
   set result(value) {
     this.#result = value;
@@ -64,26 +86,54 @@ export class TestHost {
   #operate(operation, text) {
     const { outcome } = this;
     switch (operation) {
-      case OUTPUT: outcome.result = JSON.parse(text); return;
-      case FAIL: outcome.error = JSON.parse(text); return;
-      case LOG: outcome.log += text; return;
-      case PROGRESS: outcome.progress.push(JSON.parse(text)); return;
-      case REMAINING: return String(Math.max(0, this.end - Date.now()));
-      case KEEP: outcome.checkpoint = text ? JSON.parse(text) : null; return;
-      case KEPT: return outcome.checkpoint === null ? "" : JSON.stringify(outcome.checkpoint);
-      case GET: return this.#stored(JSON.parse(text));
-      case CHANGE: return this.#change(JSON.parse(text));
-      case COMMIT: return this.commit();
-      case EMIT: return this.#emit(JSON.parse(text));
-      case EVENTS: return JSON.stringify(this.#events(text).map((extra, i) => ({ number: i + 1, extra })));
-      case SECRET: return this.#secret(text);
-      case VARIABLE: return JSON.stringify(this.settings.variables[text]);
-      case CANCELLED: return; // only waits throw it here
-      case DISCARD: this.#changes.clear(); return;
-      case SPAWN: return this.#start(JSON.parse(text));
-      case WAIT: return this.#wait(JSON.parse(text));
-      case DEFER: this.deferred = JSON.parse(text); return;
-      case REPLACE: this.replacement = this.#start(JSON.parse(text)); return;
+      case OUTPUT:
+        outcome.result = JSON.parse(text);
+        return;
+      case FAIL:
+        outcome.error = JSON.parse(text);
+        return;
+      case LOG:
+        outcome.log += text;
+        return;
+      case PROGRESS:
+        outcome.progress.push(JSON.parse(text));
+        return;
+      case REMAINING:
+        return String(Math.max(0, this.end - Date.now()));
+      case KEEP:
+        outcome.checkpoint = text ? JSON.parse(text) : null;
+        return;
+      case KEPT:
+        return outcome.checkpoint === null ? "" : JSON.stringify(outcome.checkpoint);
+      case GET:
+        return this.#stored(JSON.parse(text));
+      case CHANGE:
+        return this.#change(JSON.parse(text));
+      case COMMIT:
+        return this.commit();
+      case EMIT:
+        return this.#emit(JSON.parse(text));
+      case EVENTS:
+        return JSON.stringify(this.#events(text).map((extra, i) => ({ number: i + 1, extra })));
+      case SECRET:
+        return this.#secret(text);
+      case VARIABLE:
+        return JSON.stringify(this.settings.variables[text]);
+      case CANCELLED:
+        return; // only waits throw it here
+      case DISCARD:
+        this.#changes.clear();
+        return;
+      case SPAWN:
+        return this.#start(JSON.parse(text));
+      case WAIT:
+        return this.#wait(JSON.parse(text));
+      case DEFER:
+        this.deferred = JSON.parse(text);
+        return;
+      case REPLACE:
+        this.replacement = this.#start(JSON.parse(text));
+        return;
     }
     this.#message = `a test has no operation ${operation}`;
     return -1;
@@ -104,19 +154,24 @@ export class TestHost {
   }
 
   #stored({ key, shared }) {
-    const stored = shared ? this.outcome.sharedState : this.outcome.state, name = JSON.stringify([shared, key]);
+    const stored = shared ? this.outcome.sharedState : this.outcome.state,
+      name = JSON.stringify([shared, key]);
     return this.#changes.get(name) ?? (Object.hasOwn(stored, key) ? JSON.stringify(stored[key]) : "");
   }
 
   #change({ key, shared, value, add }) {
     const sum = add && JSON.parse(this.#stored({ key, shared }) || "0") + add;
-    this.#changes.set(JSON.stringify([shared, key]), value !== undefined ? JSON.stringify(value) : add ? String(sum) : "");
+    this.#changes.set(
+      JSON.stringify([shared, key]),
+      value !== undefined ? JSON.stringify(value) : add ? String(sum) : "",
+    );
   }
 
   /** Makes the changes of the state take effect. */
   commit() {
     for (const [name, text] of this.#changes) {
-      const [shared, key] = JSON.parse(name), stored = shared ? this.outcome.sharedState : this.outcome.state;
+      const [shared, key] = JSON.parse(name),
+        stored = shared ? this.outcome.sharedState : this.outcome.state;
       if (text) stored[key] = JSON.parse(text);
       else delete stored[key];
     }
@@ -156,7 +211,8 @@ export class TestHost {
   #wait({ runs, signals, after, cancelled, cancel, send }) {
     if (cancel && !this.#ended.has(cancel)) this.#ended.set(cancel, { id: cancel, state: "cancelled" });
     if (send) this.outcome.signals.push(send);
-    const resume = { runs: runs.map((id) => this.#ended.get(id) ?? { id, state: "running" }) }, name = signals.find((signal) => this.signals[signal]?.length);
+    const resume = { runs: runs.map((id) => this.#ended.get(id) ?? { id, state: "running" }) },
+      name = signals.find((signal) => this.signals[signal]?.length);
     if (this.settings.revoked && !cancelled) resume.cancelled = true;
     else if (name) resume.signal = { name, value: this.signals[name].shift() };
     else if (!runs.length && !after) {
@@ -175,7 +231,10 @@ export class TestHost {
   /** Sends a request to the function of a test. */
   async fetch(connection, request) {
     const answer = this.settings.http[connection];
-    if (!answer) throw new TypeError(`connection ${connection}: pass a function for it, as new Node({ http: { ${connection}: (request) => … } })`);
+    if (!answer)
+      throw new TypeError(
+        `connection ${connection}: pass a function for it, as new Node({ http: { ${connection}: (request) => … } })`,
+      );
     this.#requests.push(answer(request));
     const response = await this.#requests.at(-1);
     return response instanceof Response ? response : Response.json(response ?? null);

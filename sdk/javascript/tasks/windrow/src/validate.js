@@ -16,7 +16,8 @@ const equal = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 
 // Each rule returns what is wrong with a value, or a false value.
 const rules = {
-  enum: (v, list) => !list.some((e) => equal(e, v)) && `must be one of ${list.map((e) => JSON.stringify(e)).join(", ")}`,
+  enum: (v, list) =>
+    !list.some((e) => equal(e, v)) && `must be one of ${list.map((e) => JSON.stringify(e)).join(", ")}`,
   const: (v, value) => !equal(v, value) && `must be ${JSON.stringify(value)}`,
   minimum: (v, n) => typeof v === "number" && v < n && `is ${v}; the minimum is ${n}`,
   maximum: (v, n) => typeof v === "number" && v > n && `is ${v}; the maximum is ${n}`,
@@ -28,13 +29,17 @@ const rules = {
   pattern: (v, p) => typeof v === "string" && !new RegExp(p, "u").test(v) && `must match ${p}`,
   minItems: (v, n) => Array.isArray(v) && v.length < n && `has ${v.length} items; the minimum is ${n}`,
   maxItems: (v, n) => Array.isArray(v) && v.length > n && `has ${v.length} items; the maximum is ${n}`,
-  uniqueItems: (v, on) => on && Array.isArray(v) && new Set(v.map((e) => JSON.stringify(e))).size < v.length && "has equal items",
+  uniqueItems: (v, on) =>
+    on && Array.isArray(v) && new Set(v.map((e) => JSON.stringify(e))).size < v.length && "has equal items",
 };
 
 /** Returns the schema that $ref refers to within the document root. */
 function follow(root, schema) {
   for (let n = 0; schema?.$ref && n < 100; n++) {
-    schema = schema.$ref.split("/").slice(1).reduce((at, key) => at?.[decodeURIComponent(key).replace(/~1/g, "/").replace(/~0/g, "~")], root);
+    schema = schema.$ref
+      .split("/")
+      .slice(1)
+      .reduce((at, key) => at?.[decodeURIComponent(key).replace(/~1/g, "/").replace(/~0/g, "~")], root);
   }
   return schema ?? {};
 }
@@ -60,7 +65,8 @@ export function validate(value, schema, { strict = false, root = schema, path = 
   if (Array.isArray(value) && schema.items) return value.map((v, i) => inside(v, schema.items, `[${i}]`));
   if (!kinds.object(value) || !(schema.properties || schema.additionalProperties)) return value;
   const dotted = (name) => (path ? "." : "") + name;
-  for (const name of schema.required ?? []) if (!Object.hasOwn(value, name)) throw wrong("is required", path + dotted(name));
+  for (const name of schema.required ?? [])
+    if (!Object.hasOwn(value, name)) throw wrong("is required", path + dotted(name));
   const result = { ...value };
   for (const [name, of] of Object.entries(schema.properties ?? {})) {
     if (Object.hasOwn(value, name)) result[name] = inside(value[name], of, dotted(name));

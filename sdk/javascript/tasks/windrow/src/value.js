@@ -1,5 +1,6 @@
 // Values in a workflow that are known only during a run: results, parameters and expressions of them.
 import { DefinitionError, lineOf } from "./errors.js";
+import { checkValue, stringify } from "./json.js";
 
 /** What the function of a workflow can do with a value. The upload refuses everything else. */
 export const ALLOWED =
@@ -19,7 +20,8 @@ function refusal(what, fix) {
 
 // A value in a text, until the text becomes part of a definition: its number and its code. The letters and the space
 // do not survive methods such as toLowerCase, so that a changed text no longer counts as a use of the value.
-const OPEN = "\ufdd0Aa ", CLOSE = "\ufdd1";
+const OPEN = "\ufdd0Aa ",
+  CLOSE = "\ufdd1";
 const embedded = new RegExp(`${OPEN}(\\d+):([^${CLOSE}]*)${CLOSE}`, "g");
 
 const codes = new WeakMap(); // the expression of each value
@@ -57,7 +59,11 @@ export function checkUsed() {
   }
 }
 
-const keywords = new Set("as break const continue else false for function if import in let loop null package namespace return true var void while".split(" "));
+const keywords = new Set(
+  "as break const continue else false for function if import in let loop null package namespace return true var void while".split(
+    " ",
+  ),
+);
 
 /** Returns the code that selects a part of an object or a list. */
 export function member(name) {
@@ -71,25 +77,28 @@ export function value(code, methods) {
     throw refusal(what, fix);
   };
   const text = () => `${OPEN}${track()}:${use(proxy)}${CLOSE}`;
-  const proxy = new Proxy({}, {
-    get(_, key) {
-      if (methods && Object.hasOwn(methods, key)) return methods[key];
-      if (key === "toString") return text;
-      if (key === Symbol.toPrimitive) return (hint) => (hint === "string" ? text() : cannotCompute());
-      if (key === Symbol.iterator) throw refusal("loop over this value", "run a task for each item with task.map(…)");
-      if (key === "toJSON") throw refusal("convert this value, or use it in an option");
-      if (key === "then") {
-        if (building) refusal("await a step", "remove async and await, and order steps with second().after(first)");
-        return undefined; // an error would only reject the promise
-      }
-      return typeof key === "symbol" ? undefined : value(use(proxy) + member(key));
+  const proxy = new Proxy(
+    {},
+    {
+      get(_, key) {
+        if (methods && Object.hasOwn(methods, key)) return methods[key];
+        if (key === "toString") return text;
+        if (key === Symbol.toPrimitive) return (hint) => (hint === "string" ? text() : cannotCompute());
+        if (key === Symbol.iterator) throw refusal("loop over this value", "run a task for each item with task.map(…)");
+        if (key === "toJSON") throw refusal("convert this value, or use it in an option");
+        if (key === "then") {
+          if (building) refusal("await a step", "remove async and await, and order steps with second().after(first)");
+          return undefined; // an error would only reject the promise
+        }
+        return typeof key === "symbol" ? undefined : value(use(proxy) + member(key));
+      },
+      set: refuse("assign to a property of this value", "set the options of a step with step.set({…})"),
+      deleteProperty: refuse("delete a property of this value"),
+      has: refuse("search this value with in"),
+      ownKeys: refuse("list or spread the properties of this value"),
+      getOwnPropertyDescriptor: refuse("inspect the properties of this value"),
     },
-    set: refuse("assign to a property of this value", "set the options of a step with step.set({…})"),
-    deleteProperty: refuse("delete a property of this value"),
-    has: refuse("search this value with in"),
-    ownKeys: refuse("list or spread the properties of this value"),
-    getOwnPropertyDescriptor: refuse("inspect the properties of this value"),
-  });
+  );
   codes.set(proxy, code);
   if (!methods) numbers.set(proxy, track());
   return proxy;
@@ -112,7 +121,9 @@ export function condition(of) {
   if (isValue(of)) return use(of);
   if (typeof of === "string") return useAll(of, (code) => code);
   if (typeof of === "boolean") return String(of);
-  throw new DefinitionError(`${JSON.stringify(of)} is not a condition: use a result, or a text such as \`\${count.rows} > 0\``);
+  throw new DefinitionError(
+    `${JSON.stringify(of)} is not a condition: use a result, or a text such as \`\${count.rows} > 0\``,
+  );
 }
 
 // Dollar signs before a value would escape its "${".
@@ -127,11 +138,17 @@ export function template(of) {
     if (/[\ufdd0\ufdd1]/.test(text)) throw refusal("change a string that contains a result or a parameter");
     return of.startsWith(OPEN) && of.indexOf(CLOSE) === of.length - 1 ? text + "${''}" : text; // a text stays a text
   }
+  checkValue(of);
   if (of === null || typeof of !== "object") return of;
   if (typeof of.toJSON === "function") return template(of.toJSON());
   if (Array.isArray(of)) return of.map(template);
-  if (Object.keys(of).some((key) => key.includes(OPEN))) throw refusal("use a result or a parameter as a key", "build the object in a task");
-  return Object.fromEntries(Object.entries(of).filter(([, part]) => part !== undefined).map(([key, part]) => [key, template(part)]));
+  if (Object.keys(of).some((key) => key.includes(OPEN)))
+    throw refusal("use a result or a parameter as a key", "build the object in a task");
+  return Object.fromEntries(
+    Object.entries(of)
+      .filter(([, part]) => part !== undefined)
+      .map(([key, part]) => [key, template(part)]),
+  );
 }
 
 let building = false;
@@ -147,7 +164,10 @@ export function setBuilding(on) {
 export const isBuilding = () => building;
 
 /** Returns the arguments of a call as JSON, which can contain expressions while a workflow is built. */
-export const toJSON = (of) => (building ? template(of) : JSON.parse(JSON.stringify(of)));
+export const toJSON = (of) => (building ? template(of) : JSON.parse(stringify(of)));
 
 /** Reports whether a part of a definition has no expressions. */
-export const isConstant = (of) => !JSON.stringify(of ?? null).replaceAll("$${", "").includes("${");
+export const isConstant = (of) =>
+  !JSON.stringify(of ?? null)
+    .replaceAll("$${", "")
+    .includes("${");

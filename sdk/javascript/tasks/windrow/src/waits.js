@@ -1,6 +1,16 @@
 // The pending waits of a function. When it has nothing else to do, one WAIT covers all of them.
+//
+// The hard part is races. JavaScript does not stop the loser of a race, but a signal can be received only once:
+//
+//   await Promise.race([waitFor("paid"), sleep("1h")]); // the sleep wins
+//   await waitFor("paid"); // must get the signal, although the first wait is still pending
+//
+// The invariant is that no signal disappears unnoticed. A wait that is passed to the race itself is known to have lost
+// (see Pending), and is set aside. A wait inside an async function is hidden behind that function's promise, which
+// we call an entrant. If an entrant that has lost may have taken a signal, the next wait for that signal throws.
 import { ask, OUTPUT, WAIT } from "./host.js";
-import { Cancelled, Fatal, HostError, RunError } from "./errors.js";
+import { parse, stringify } from "./json.js";
+import { Cancelled, Fatal, HostError, inSources, RunError } from "./errors.js";
 import { running } from "./current.js";
 
 const OF_ATTEMPT = ["attempt", "deadline", "soft_deadline", "retries", "delivery", "redelivered"];
@@ -35,8 +45,11 @@ export function watchRaces() {
     Promise[name] = function (values) {
       const waits = running()?.waits;
       if (!waits || !values?.[Symbol.iterator] || (name === "all" && waits.isEmpty)) return original.call(this, values);
-      const all = [...values], first = original.call(this, all);
-      const entrants = all.filter((value) => value instanceof Promise && !value.onUse).map((promise) => waits.entrant(promise));
+      const all = [...values],
+        first = original.call(this, all);
+      const entrants = all
+        .filter((value) => value instanceof Promise && !value.onUse)
+        .map((promise) => waits.entrant(promise));
       return first.finally(() => {
         for (const value of all) if (value instanceof Pending) value.use(-1);
         for (const entrant of entrants) waits.lose(entrant);
@@ -47,6 +60,7 @@ export function watchRaces() {
 
 const MAX_RUNS = 1000; // of one WAIT. Further runs take turns
 const TURN = 1000; // milliseconds
+const OVERDUE = 50; // milliseconds by which running requests can prolong a sleep
 const MAX_LOSERS = 4; // of one wait, because a loop can leave a loser behind in each iteration
 const isLost = (entrant) => entrant.isLost;
 const losersOf = (wait) => [...wait.owners].filter((entrant) => entrant.isLost && !entrant.isOver);
@@ -81,7 +95,8 @@ export class Waits {
   /** Follows a promise in a race, behind which there can be waits. */
   entrant(promise) {
     if (this.#entrants.has(promise)) return this.#entrants.get(promise);
-    const entrant = { isLost: false, isOver: false }, { constructor } = promise;
+    const entrant = { isLost: false, isOver: false },
+      { constructor } = promise;
     const over = () => {
       entrant.isOver = true;
       if (!entrant.isLost || !this.#cause?.hasSignal) return;
@@ -90,7 +105,10 @@ export class Waits {
     };
     then.call(promise, over, over);
     // Each further use reads this property, also await, which does not call then.
-    Reflect.defineProperty(promise, "constructor", { configurable: true, get: () => ((entrant.isLost = false), constructor) });
+    Reflect.defineProperty(promise, "constructor", {
+      configurable: true,
+      get: () => ((entrant.isLost = false), constructor),
+    });
     this.#entrants.set(promise, entrant);
     return entrant;
   }
@@ -108,7 +126,8 @@ export class Waits {
 
   #noteTakers(name, entrants) {
     for (const entrant of entrants) entrant.hasTaken = true;
-    if (entrants.length) this.#takers.set(name, [...new Set([...(this.#takers.get(name) ?? []), ...entrants])].filter(isLost));
+    if (entrants.length)
+      this.#takers.set(name, [...new Set([...(this.#takers.get(name) ?? []), ...entrants])].filter(isLost));
   }
 
   /** Waits for a run, a signal or milliseconds. Then it returns what finish returns, which receives the signal. */
@@ -116,7 +135,9 @@ export class Waits {
     const owners = new Set([...(this.#cause?.owners ?? [])].filter(isLost));
     if (this.#takers.get(signal)?.some((entrant) => entrant.isLost && !owners.has(entrant))) {
       const fix = `give its waitFor a timeout instead, or pass waitFor("${signal}") itself to Promise.race`;
-      throw new Fatal(`a function that has lost a race may have taken the signal ${signal}: ${fix}`, { type: "invalid_wait" });
+      throw new Fatal(`a function that has lost a race may have taken the signal ${signal}: ${fix}`, {
+        type: "invalid_wait",
+      });
     }
     const wait = { run, signal, finish, owners, at: this.#now() + after, since: this.count, place: new Error().stack };
     wait.promise = new Pending((resolve, reject) => Object.assign(wait, { resolve, reject }));
@@ -158,13 +179,27 @@ export class Waits {
   advance(untilTimer) {
     this.#cause = undefined;
     for (const wait of this.#pending) if (wait.promise.isLost) this.#setAside(wait);
-    const waits = [...this.#pending], ready = waits.filter((wait) => ended(wait.run));
+    const waits = [...this.#pending],
+      ready = waits.filter((wait) => ended(wait.run));
     for (const wait of ready.some((one) => one.owners.size) ? [ready[0]] : ready) this.#end(wait);
     if (ready.length || !waits.length) return ready.length > 0;
-    const first = waits.reduce((a, b) => (b.at < a.at ? b : a)), timer = untilTimer(this.#attempt.limit), left = first.at - this.#now();
+    const first = waits.reduce((a, b) => (b.at < a.at ? b : a)),
+      timer = untilTimer(this.#attempt.limit),
+      left = first.at - this.#now();
     if (first.wasAsked && left <= Math.min(0, timer)) this.#end(first);
     else if (timer <= 0 && timer < left) return false;
+    else if (this.#attempt.host.requests?.areRunning()) return this.#finishRequests(waits, untilTimer());
     else this.#waitForAll(waits, Math.min(left, timer));
+    return true;
+  }
+
+  /** Lets running requests continue, because a WAIT would cut them off. A sleep that is overdue ends without one. */
+  #finishRequests(waits, untilTimer) {
+    if (untilTimer <= 0) return false;
+    const [sleep] = waits.filter((wait) => !wait.run && !wait.signal).sort((a, b) => a.at - b.at);
+    const left = sleep ? sleep.at + OVERDUE - this.#now() : Infinity;
+    if (left <= 0) this.#end(sleep);
+    else this.#attempt.host.requests.advance(Math.min(left, untilTimer));
     return true;
   }
 
@@ -190,7 +225,11 @@ export class Waits {
     const until = this.#now() + after;
     let signal;
     try {
-      signal = this.ask(runs, waits.flatMap((wait) => wait.signal ?? []), after);
+      signal = this.ask(
+        runs,
+        waits.flatMap((wait) => wait.signal ?? []),
+        after,
+      );
     } catch (error) {
       if (error instanceof Cancelled || error instanceof RunError) this.#told = { waits, error };
       return this.#fail(waits, error);
@@ -206,20 +245,30 @@ export class Waits {
     const isUnseen = told?.waits.every((wait) => !wait.promise.uses && !wait.promise.isLost); // the function was at a timer
     this.#told = undefined;
     if (isUnseen) throw told.error;
-    const { host, call } = this.#attempt, ids = [...new Set(runs.map((run) => run.id))];
-    const request = { runs: ids, any: ids.length > 1, signals: [...new Set(signals)], cancelled: this.#attempt.isCancelled, ...actions };
+    const { host, call } = this.#attempt,
+      ids = [...new Set(runs.map((run) => run.id))];
+    const request = {
+      runs: ids,
+      any: ids.length > 1,
+      signals: [...new Set(signals)],
+      cancelled: this.#attempt.isCancelled,
+      ...actions,
+    };
     if (after < Infinity) request.after = Math.max(1, Math.ceil(after)) + "ms";
     let envelope;
     try {
-      envelope = JSON.parse(ask(host, WAIT, JSON.stringify(request)));
+      envelope = parse(ask(host, WAIT, stringify(request)));
     } catch (error) {
-      throw error instanceof HostError ? new Fatal(`the task cannot wait: ${error.message}`, { type: "invalid_wait" }) : error;
+      throw error instanceof HostError
+        ? new Fatal(`the task cannot wait: ${error.message}`, { type: "invalid_wait" })
+        : error;
     }
-    if (envelope.inspect) ask(host, OUTPUT, JSON.stringify(this.#places())); // ends this copy of the task
+    if (envelope.inspect) ask(host, OUTPUT, stringify(this.#places())); // ends this copy of the task
     this.count++;
     for (const name of OF_ATTEMPT) call[name] = envelope[name];
     this.#attempt.renewLimit();
-    const { resume } = envelope, known = new Map(resume.runs?.map((run) => [run.id, run]));
+    const { resume } = envelope,
+      known = new Map(resume.runs?.map((run) => [run.id, run]));
     for (const run of runs) Object.assign(run, known.get(run.id), { knownAt: this.count });
     if (resume.refused) throw new RunError(resume.refused.message, { type: resume.refused.type });
     if (!resume.cancelled || this.#attempt.isCancelled) return resume.signal;
@@ -229,7 +278,7 @@ export class Waits {
 
   /** Returns the user's frames of all pending waits, outermost first. */
   #places() {
-    const lines = new Set([...this.#pending].flatMap((wait) => wait.place.split("\n").reverse()));
+    const lines = new Set([...this.#pending].flatMap((wait) => inSources(wait.place).split("\n").reverse()));
     const found = [...lines].map((line) => /at (.*) \(\/app\/(.*?):(\d+)/.exec(line)).filter(Boolean);
     return found.map(([, name, file, line]) => ({ file, line: Number(line), function: name }));
   }

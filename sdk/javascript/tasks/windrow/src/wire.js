@@ -20,7 +20,8 @@ export function wire(options) {
     const name = snake(key);
     if (data.has(name)) result[name] = value;
     else if (named.has(name)) result[name] = Object.fromEntries(Object.entries(value).map(([k, v]) => [k, wire(v)]));
-    else if (durations.has(name) && !Array.isArray(value) && typeof value !== "object") result[name] = duration(value, key);
+    else if (durations.has(name) && !Array.isArray(value) && typeof value !== "object")
+      result[name] = duration(value, key);
     else if (name === "retry" && value !== null && typeof value === "object") result[name] = { max: 3, ...wire(value) };
     else result[name] = wire(value);
   }

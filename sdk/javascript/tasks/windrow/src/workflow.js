@@ -29,7 +29,9 @@ function define(name, { onSuccess, onFailure, onDeadline, ...options }, add) {
     return {
       name,
       ...timing(wire(options)),
-      ...Object.fromEntries(callbacks.filter(([, tasks]) => tasks).map(([key, tasks]) => [key, [tasks].flat().map(called)])),
+      ...Object.fromEntries(
+        callbacks.filter(([, tasks]) => tasks).map(([key, tasks]) => [key, [tasks].flat().map(called)]),
+      ),
       ...build(add, wire(options.defaults ?? {})),
     };
   } catch (error) {
@@ -58,7 +60,8 @@ function callOf(run) {
 }
 
 /** Adds a step that runs a call or a workflow for each item of a list. */
-export const each = (name, run, over, options = {}) => addStep(name, { map: { ...wire(options), over: template(over), do: run } });
+export const each = (name, run, over, options = {}) =>
+  addStep(name, { map: { ...wire(options), over: template(over), do: run } });
 
 /** A condition, or a call whose result is one. */
 const chosen = (of, key) => (of instanceof Canvas ? callOf(of) : { [key]: condition(of) });
@@ -99,7 +102,8 @@ Object.assign(workflow, {
   state: (step) => value(`tasks${places(step)[0]}.state`),
   error: (step) => value(`tasks${places(step)[0]}.error`),
   map: (run, over, options) => each(nameOf(callOf(run)), callOf(run), over, options),
-  loop: (run, { until, ...options }) => addStep(nameOf(callOf(run)), { loop: { do: callOf(run), until: condition(until), ...wire(options) } }),
+  loop: (run, { until, ...options }) =>
+    addStep(nameOf(callOf(run)), { loop: { do: callOf(run), until: condition(until), ...wire(options) } }),
   branch(of, then = [], otherwise = []) {
     const [yes, no] = [then, otherwise].map((steps) => JSON.stringify(places(steps)));
     return choose({ choose: `${condition(of)} ? ${yes} : ${no}` }, [then, otherwise]);
@@ -120,7 +124,9 @@ Object.assign(workflow, {
     return addStep(poll ? nameOf(fields.poll) : (run ?? asset), { sensor: { ...fields, ...wire(options) } });
   },
   approve: (subject, { default: fallback, ...options } = {}) =>
-    addStep("approve", { approve: { subject: template(subject), ...wire(options), ...given({ default: constant(fallback) }) } }),
+    addStep("approve", {
+      approve: { subject: template(subject), ...wire(options), ...given({ default: constant(fallback) }) },
+    }),
   signal: (name, { default: fallback, ...options } = {}) =>
     addStep(name, { signal: { name, ...wire(options), ...given({ default: constant(fallback) }) } }),
 });

@@ -6,7 +6,9 @@ import { tmpdir } from "node:os";
 import { test } from "node:test";
 
 const page = readFileSync(new URL("../../../../../docs/guides/javascript.md", import.meta.url), "utf8");
-const examples = [...page.matchAll(/(?:^`([\w.]+\.js)`[^\n]*:\n\n)?^(?:`([\w.]+\.js)` tests[^\n]*:\n\n)?^```js\n(.*?)^```/gms)];
+const examples = [
+  ...page.matchAll(/(?:^`([\w.]+\.js)`[^\n]*:\n\n)?^(?:`([\w.]+\.js)` tests[^\n]*:\n\n)?^```js\n(.*?)^```/gms),
+];
 
 test("docs_examplesRun", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "windrow-"));

@@ -3,7 +3,11 @@ import { test } from "node:test";
 import { secret, task, variable } from "../index.js";
 import { manifest, Node, run } from "../testing.js";
 
-const read = task("read", { secrets: ["signing"] }, () => [secret("signing").length, variable("limits"), variable("region") ?? "eu"]);
+const read = task("read", { secrets: ["signing"] }, () => [
+  secret("signing").length,
+  variable("limits"),
+  variable("region") ?? "eu",
+]);
 
 test("a task reads secrets and variables", async () => {
   const node = new Node({ secrets: { signing: "abc" }, variables: { limits: { rows: 3 } } });

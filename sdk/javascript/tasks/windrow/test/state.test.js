@@ -10,7 +10,10 @@ const sync = task("sync", (fail) => {
   state.add("rows");
   state.shared.set("last", ["sync", null]);
   state.delete("old");
-  assert.deepEqual([state.get("cursor"), state.has("rows"), state.has("old"), state.get("old")], [cursor + 10, true, false, null]);
+  assert.deepEqual(
+    [state.get("cursor"), state.has("rows"), state.has("old"), state.get("old")],
+    [cursor + 10, true, false, null],
+  );
   if (fail) throw new Fatal("broken");
   return cursor;
 });
@@ -20,7 +23,10 @@ test("state_changesWithTheResult", async () => {
   assert.deepEqual((await node.run(sync, true)).state, { old: 1 });
   assert.equal((await node.run(sync)).result, 0);
   const outcome = await node.run(sync);
-  assert.deepEqual([outcome.result, outcome.state, outcome.sharedState], [10, { cursor: 20, rows: 22 }, { last: ["sync", null] }]);
+  assert.deepEqual(
+    [outcome.result, outcome.state, outcome.sharedState],
+    [10, { cursor: 20, rows: 22 }, { last: ["sync", null] }],
+  );
 });
 
 test("commit_staysAfterAFailure", async () => {

@@ -1,4 +1,22 @@
-import { chain, chord, context, defer, external, Fatal, group, http, loadCheckpoint, progress, replace, Retry, saveCheckpoint, schema, Skip, sleep, task } from "windrow";
+import {
+  chain,
+  chord,
+  context,
+  defer,
+  external,
+  Fatal,
+  group,
+  http,
+  loadCheckpoint,
+  progress,
+  replace,
+  Retry,
+  saveCheckpoint,
+  schema,
+  Skip,
+  sleep,
+  task,
+} from "windrow";
 import { manifest, Node, run } from "windrow/testing";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +24,14 @@ import { test } from "node:test";
 const add = task("add", (x, y) => x + y);
 const price = task(
   "price",
-  { description: "prices an order", retry: { maxBackoff: "10m" }, softTimeout: "5s", cpuTimeout: "2s", connections: ["shop"], params: schema.object({ item: schema.string(), count: schema.integer({ default: 1, minimum: 1 }) }) },
+  {
+    description: "prices an order",
+    retry: { maxBackoff: "10m" },
+    softTimeout: "5s",
+    cpuTimeout: "2s",
+    connections: ["shop"],
+    params: schema.object({ item: schema.string(), count: schema.integer({ default: 1, minimum: 1 }) }),
+  },
   ({ item, count }) => {
     if (item !== "tea") throw new Fatal(`nothing is called ${item}`, { type: "unknown_item" });
     console.log("priced", item);
@@ -44,12 +69,22 @@ test("errors_haveTypesAndDecideAboutRetries", async () => {
   }
   const thrown = {
     unknown_item: () => price({ item: "cup" }),
-    NoStock: () => { throw new NoStock("sold out"); },
+    NoStock: () => {
+      throw new NoStock("sold out");
+    },
     TypeError: () => null.x,
-    Error: () => { throw new Error("plain"); },
-    Retry: () => { throw new Retry(); },
-    later: () => { throw new Retry("not yet", { after: "5m", type: "later" }); },
-    skipped: () => { throw new Skip("nothing to do"); },
+    Error: () => {
+      throw new Error("plain");
+    },
+    Retry: () => {
+      throw new Retry();
+    },
+    later: () => {
+      throw new Retry("not yet", { after: "5m", type: "later" });
+    },
+    skipped: () => {
+      throw new Skip("nothing to do");
+    },
     invalid_result: () => 10n,
   };
   const retries = { unknown_item: false, later: true, Retry: true, skipped: false, invalid_result: false };
@@ -65,7 +100,9 @@ test("errors_haveTypesAndDecideAboutRetries", async () => {
 });
 
 test("longFailures_fitTheLimitOfTheHost", async () => {
-  const long = task("long", () => { throw new Error("é".repeat(10_000)); });
+  const long = task("long", () => {
+    throw new Error("é".repeat(10_000));
+  });
   const { error } = await run(long);
   assert.ok(Buffer.byteLength(JSON.stringify(error)) <= 4096);
   assert.match(error.message, /^é+ … é+$/);
@@ -92,15 +129,49 @@ test("children_runAtOnce", async () => {
     return (await Promise.all(runs.map((r) => r.get()))).reduce((a, b) => a + b, 0);
   });
   const outcome = await run(total, [1, 2]);
-  assert.deepEqual([outcome.result, outcome.waits, outcome.runs], [5, ["1h"], [{ task: ".add", args: [1, 1] }, { task: ".add", args: [2, 1] }]]);
+  assert.deepEqual(
+    [outcome.result, outcome.waits, outcome.runs],
+    [
+      5,
+      ["1h"],
+      [
+        { task: ".add", args: [1, 1] },
+        { task: ".add", args: [2, 1] },
+      ],
+    ],
+  );
 
   const sum = task("sum", (list) => list.reduce((a, b) => a + b, 0));
   const canvases = task("canvases", () =>
-    group(chain(add.s(1, 2), add.s(3)), chord([add.s(1, 1), add.s(2, 2)], sum.s()), add.starmap([[1, 2], [3, 4]]), add.chunks([[1, 2], [3, 4], [5, 6]], 2), sum.map([[1, 2], [3]]), chain(add.s(1, 2), add.si(0, 0))).delay().get(),
+    group(
+      chain(add.s(1, 2), add.s(3)),
+      chord([add.s(1, 1), add.s(2, 2)], sum.s()),
+      add.starmap([
+        [1, 2],
+        [3, 4],
+      ]),
+      add.chunks(
+        [
+          [1, 2],
+          [3, 4],
+          [5, 6],
+        ],
+        2,
+      ),
+      sum.map([[1, 2], [3]]),
+      chain(add.s(1, 2), add.si(0, 0)),
+    )
+      .delay()
+      .get(),
   );
   assert.deepEqual((await run(canvases)).result, [6, 6, [3, 7], [[3, 7], [11]], [3, 3], 0]);
 
-  const caught = task("caught", () => price.delay({ item: "cup" }).get().catch((error) => error.type));
+  const caught = task("caught", () =>
+    price
+      .delay({ item: "cup" })
+      .get()
+      .catch((error) => error.type),
+  );
   assert.equal((await run(caught)).result, "unknown_item");
 
   const mail = task("mail", () => external("mail.send").delay("ann").get());
@@ -133,7 +204,12 @@ test("manifest_describesTasks", () => {
   assert.deepEqual(entry, {
     name: "price",
     description: "prices an order",
-    params: { type: "object", properties: { item: { type: "string" }, count: { type: "integer", default: 1, minimum: 1 } }, required: ["item"], additionalProperties: false },
+    params: {
+      type: "object",
+      properties: { item: { type: "string" }, count: { type: "integer", default: 1, minimum: 1 } },
+      required: ["item"],
+      additionalProperties: false,
+    },
     defaults: { retry: { max: 3, max_backoff: "10m" }, soft_timeout: "5s", cpu_timeout: "2s" },
     capabilities: ["connection:shop"],
   });

@@ -4,8 +4,52 @@ import { URLSearchParams as OurParams } from "../sandbox/urlencode.js";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-const properties = ["href", "origin", "protocol", "username", "password", "host", "hostname", "port", "pathname", "search", "hash"];
-const parts = ["http:", "https:", "//", "/", "\\", "a", "b.c", "..", ".", "%2e", "?", "#", "@", ":", "80", "443", "8080", "é", "ü.de", "[::1]", "127.0.0.1", "0x7f.1", "file:", "mailto:x", " ", "%41", "%zz", "q=1", "&", "+", "localhost"];
+const properties = [
+  "href",
+  "origin",
+  "protocol",
+  "username",
+  "password",
+  "host",
+  "hostname",
+  "port",
+  "pathname",
+  "search",
+  "hash",
+];
+const parts = [
+  "http:",
+  "https:",
+  "//",
+  "/",
+  "\\",
+  "a",
+  "b.c",
+  "..",
+  ".",
+  "%2e",
+  "?",
+  "#",
+  "@",
+  ":",
+  "80",
+  "443",
+  "8080",
+  "é",
+  "ü.de",
+  "[::1]",
+  "127.0.0.1",
+  "0x7f.1",
+  "file:",
+  "mailto:x",
+  " ",
+  "%41",
+  "%zz",
+  "q=1",
+  "&",
+  "+",
+  "localhost",
+];
 const bases = [undefined, "http://h.com/a/b?q#f", "file:///x/y", "foo://h/p/q"];
 
 function show(URL, text, base) {
@@ -30,7 +74,16 @@ test("URL_isThatOfNode", () => {
 
 test("URL_canBeChanged", () => {
   const changes = [
-    ["host", "b.org:81"], ["port", "99"], ["port", ""], ["protocol", "http"], ["pathname", "/x y?#"], ["search", "a=1 2"], ["hash", "é"], ["username", "me:"], ["hostname", "c d"], ["search", ""],
+    ["host", "b.org:81"],
+    ["port", "99"],
+    ["port", ""],
+    ["protocol", "http"],
+    ["pathname", "/x y?#"],
+    ["search", "a=1 2"],
+    ["hash", "é"],
+    ["username", "me:"],
+    ["hostname", "c d"],
+    ["search", ""],
   ];
   const [ours, theirs] = [Ours, URL].map((Class) => new Class("https://a.com/p?q=1"));
   for (const [name, value] of changes) {
@@ -43,5 +96,6 @@ test("URL_canBeChanged", () => {
     url.searchParams.sort();
   }
   assert.equal(ours.href, theirs.href);
-  for (const from of ["?a=1&a=2&b", "a=%41+b&&=x", { a: 1 }, [["x", "y"]]]) assert.equal(String(new OurParams(from)), String(new URLSearchParams(from)));
+  for (const from of ["?a=1&a=2&b", "a=%41+b&&=x", { a: 1 }, [["x", "y"]]])
+    assert.equal(String(new OurParams(from)), String(new URLSearchParams(from)));
 });

@@ -15,12 +15,19 @@ const define = (name, ...rest) => {
 };
 
 test("workflow_connectsStepsByTheirResults", () => {
-  const shop = define("shop", { schedule: "0 3 * * *", timezone: "Europe/Berlin", onFailure: sum, maxActiveRuns: 1 }, (params) => {
-    const prices = price.map(read(params.limit), { maxParallel: 20 });
-    const total = sum(prices).named("the-total");
-    const release = workflow.approve(`Bill $${total}?`, { timeout: "24h" });
-    sum([total, "costs ${5}", `${total}`]).after(release).when(release.approved).set({ queue: "mail", triggerRule: "all_done" });
-  });
+  const shop = define(
+    "shop",
+    { schedule: "0 3 * * *", timezone: "Europe/Berlin", onFailure: sum, maxActiveRuns: 1 },
+    (params) => {
+      const prices = price.map(read(params.limit), { maxParallel: 20 });
+      const total = sum(prices).named("the-total");
+      const release = workflow.approve(`Bill $${total}?`, { timeout: "24h" });
+      sum([total, "costs ${5}", `${total}`])
+        .after(release)
+        .when(release.approved)
+        .set({ queue: "mail", triggerRule: "all_done" });
+    },
+  );
   assert.deepEqual(shop, {
     name: "shop",
     max_active_runs: 1,
@@ -64,11 +71,17 @@ test("workflow_hasAllKindsOfSteps", () => {
       workflow.sensor({ run: "sales", before: "24h", softFail: true }),
       workflow.signal("uploaded", { default: { file: "a.csv" } }),
       workflow.loop(read.s(workflow.result), { until: `${workflow.result} > 3`, max: 9, every: "1s" }),
-      workflow.map(read.s(workflow.item.id, workflow.index), { size: [1, 2], color: params.colors }, { mode: "product" }),
+      workflow.map(
+        read.s(workflow.item.id, workflow.index),
+        { size: [1, 2], color: params.colors },
+        { mode: "product" },
+      ),
       other({ region: "eu" }),
       other.map(params.regions),
       mail,
-      read(6).after(workflow.group("load", () => workflow.group("eu", () => read(7)))).when(`${workflow.state(count)} == "success"`),
+      read(6)
+        .after(workflow.group("load", () => workflow.group("eu", () => read(7))))
+        .when(`${workflow.state(count)} == "success"`),
     );
   });
   assert.deepEqual(kinds.groups, { mail: { queue: "mail" }, load: {}, "load.eu": {} });
@@ -82,10 +95,20 @@ test("workflow_hasAllKindsOfSteps", () => {
   assert.deepEqual(tasks.read_5, { sensor: { poll: { task: ".read", args: [5] }, every: "30s", timeout: "2h" } });
   assert.deepEqual(tasks.sales, { sensor: { run: { workflow: "sales", before: "24h" }, soft_fail: true } });
   assert.deepEqual(tasks.uploaded, { signal: { name: "uploaded", default: { file: "a.csv" } } });
-  assert.deepEqual(tasks.read_6, { loop: { do: { task: ".read", args: ["${result}"] }, until: "result > 3", max: 9, every: "1s" } });
-  assert.deepEqual(tasks.read_7, { map: { mode: "product", over: { size: [1, 2], color: "${params.colors}" }, do: { task: ".read", args: ["${item.id}", "${index}"] } } });
+  assert.deepEqual(tasks.read_6, {
+    loop: { do: { task: ".read", args: ["${result}"] }, until: "result > 3", max: 9, every: "1s" },
+  });
+  assert.deepEqual(tasks.read_7, {
+    map: {
+      mode: "product",
+      over: { size: [1, 2], color: "${params.colors}" },
+      do: { task: ".read", args: ["${item.id}", "${index}"] },
+    },
+  });
   assert.deepEqual(tasks.other, { workflow: { name: "other", params: { region: "eu" } } });
-  assert.deepEqual(tasks.other_2, { map: { over: "${params.regions}", do: { workflow: { name: "other", params: "${item}" } } } });
+  assert.deepEqual(tasks.other_2, {
+    map: { over: "${params.regions}", do: { workflow: { name: "other", params: "${item}" } } },
+  });
   assert.deepEqual(tasks.sum_3, { task: ".sum", args: [[3]], group: "mail", when: "(params.mail)" });
   assert.deepEqual(tasks.read_8, { task: ".read", args: [6], after: ["load"], when: 'tasks.read.state == "success"' });
   assert.equal(tasks.read_9.group, "load.eu");
@@ -96,19 +119,33 @@ test("workflow_refusesMistakes", () => {
     "task price: n: is 0; the minimum is 1": () => price({ n: 0 }),
     "it has no steps": () => {},
     "must not be async": async () => void read(),
-    "run a task for each item": () => { for (const row of read()) sum(row); },
+    "run a task for each item": () => {
+      for (const row of read()) sum(row);
+    },
     "cannot compute with this value": () => sum(read() + 1),
     "workflow.test.js:LINE: a workflow cannot test or change": (params) => (params.dry ? read() : sum([])),
     "cannot test or change this value": (params) => sum(`${params.name}`.length),
     "cannot change a string": (params) => sum(`${params.name}`.toLowerCase()),
-    "spread": () => sum({ ...read() }),
+    spread: () => sum({ ...read() }),
     "cannot convert this value": () => sum(JSON.stringify(read())),
     "cannot assign": () => void (read().retry = 3),
     "or write a durable function": () => sum(read().filter(Boolean)),
-    "cannot use try": () => { try { read(); } finally { sum([]); } },
-    "or a generator": function* () { yield read(); },
+    "cannot use try": () => {
+      try {
+        read();
+      } finally {
+        sum([]);
+      }
+    },
+    "or a generator": function* () {
+      yield read();
+    },
     "must be a constant": () => workflow.signal("paid", { default: read() }),
-    "returns something else": () => { const rows = read(); sum(rows); return rows; },
+    "returns something else": () => {
+      const rows = read();
+      sum(rows);
+      return rows;
+    },
     "two steps are called a": () => [read().named("a"), sum().named("a")],
     "two groups are called a": () => void [1, 2].map(() => workflow.group("a", () => read())),
     "waits for nothing": () => read().set({ trigger_rule: "always" }),
@@ -116,7 +153,12 @@ test("workflow_refusesMistakes", () => {
   };
   for (const [message, build] of Object.entries(mistakes)) {
     const name = "wrong" + Object.keys(mistakes).indexOf(message);
-    assert.throws(() => define(name, build), (error) => error.message.startsWith(`workflow ${name}: `) && error.message.replace(/\d+/g, "LINE").includes(message.replace(/\d+/g, "LINE")));
+    assert.throws(
+      () => define(name, build),
+      (error) =>
+        error.message.startsWith(`workflow ${name}: `) &&
+        error.message.replace(/\d+/g, "LINE").includes(message.replace(/\d+/g, "LINE")),
+    );
     workflows.delete(name);
   }
   assert.throws(() => workflow.wait("1m"), /only in the function of a workflow/);
@@ -124,38 +166,103 @@ test("workflow_refusesMistakes", () => {
 
 test("schedule_runsACall", () => {
   schedule("nightly", { cron: "0 3 * * *", misfireGrace: "1h" }, sum.s([1]).set({ queue: "slow" }));
-  assert.deepEqual(manifest().schedules, [{ name: "nightly", cron: "0 3 * * *", misfire_grace: "1h", task: ".sum", args: [[1]], queue: "slow" }]);
+  assert.deepEqual(manifest().schedules, [
+    { name: "nightly", cron: "0 3 * * *", misfire_grace: "1h", task: ".sum", args: [[1]], queue: "slow" },
+  ]);
 });
 
 test("workflow_refusesStepsThatRelyOnTheOrderOfLines", () => {
   const helper = () => void sum([]);
   const unordered = [
-    () => { read(); sum([]); },
-    () => { read(); helper(); },
-    () => { for (const n of [1, 2]) read(n); },
-    () => { const rows = read(); sum(rows); sum(rows); },
-    () => { workflow.approve("?"); read(); },
-    () => { const answer = workflow.approve("?"); sum([read(), answer]); },
-    () => { workflow.wait("1h"); read(); },
-    () => { read.map([1]); workflow.external("other")(); },
-    () => { workflow.parallel(read(), read()); sum([]); },
-    () => { workflow.group("first", helper); workflow.group("second", helper); },
-    () => { const first = read(), rows = read(); workflow.parallel(sum([]).after(first), sum(rows).after(first)); },
+    () => {
+      read();
+      sum([]);
+    },
+    () => {
+      read();
+      helper();
+    },
+    () => {
+      for (const n of [1, 2]) read(n);
+    },
+    () => {
+      const rows = read();
+      sum(rows);
+      sum(rows);
+    },
+    () => {
+      workflow.approve("?");
+      read();
+    },
+    () => {
+      const answer = workflow.approve("?");
+      sum([read(), answer]);
+    },
+    () => {
+      workflow.wait("1h");
+      read();
+    },
+    () => {
+      read.map([1]);
+      workflow.external("other")();
+    },
+    () => {
+      workflow.parallel(read(), read());
+      sum([]);
+    },
+    () => {
+      workflow.group("first", helper);
+      workflow.group("second", helper);
+    },
+    () => {
+      const first = read(),
+        rows = read();
+      workflow.parallel(sum([]).after(first), sum(rows).after(first));
+    },
   ];
   for (const [i, build] of unordered.entries()) {
-    assert.throws(() => define(`unordered${i}`, build), /workflow\.test\.js:\d+: .* order of lines .*\.(after|when)\(.*workflow\.parallel/, String(build));
+    assert.throws(
+      () => define(`unordered${i}`, build),
+      /workflow\.test\.js:\d+: .* order of lines .*\.(after|when)\(.*workflow\.parallel/,
+      String(build),
+    );
     workflows.delete(`unordered${i}`);
   }
-  assert.throws(() => define("always", () => sum([]).after(read()).set({ triggerRule: "always" })), /waits for nothing.*all_done/);
+  assert.throws(
+    () => define("always", () => sum([]).after(read()).set({ triggerRule: "always" })),
+    /waits for nothing.*all_done/,
+  );
   workflows.delete("always");
   const ordered = [
-    () => { const first = read(); sum(read().after(first)); },
-    () => { sum([read(), read()]); },
-    () => { sum([]).after(read(), read()); },
-    () => { workflow.parallel([1, 2].map((n) => sum([]).after(read(n)))); },
-    () => { const large = read(), small = read(); workflow.branch(true, large, small); sum([]).after(large); sum([]).after(small); },
-    () => { const first = workflow.group("first", helper); workflow.group("second", helper).after(first); },
-    () => { const setup = read().set({ setup: true }); sum([]).after(setup); read().set({ teardownOf: setup }); },
+    () => {
+      const first = read();
+      sum(read().after(first));
+    },
+    () => {
+      sum([read(), read()]);
+    },
+    () => {
+      sum([]).after(read(), read());
+    },
+    () => {
+      workflow.parallel([1, 2].map((n) => sum([]).after(read(n))));
+    },
+    () => {
+      const large = read(),
+        small = read();
+      workflow.branch(true, large, small);
+      sum([]).after(large);
+      sum([]).after(small);
+    },
+    () => {
+      const first = workflow.group("first", helper);
+      workflow.group("second", helper).after(first);
+    },
+    () => {
+      const setup = read().set({ setup: true });
+      sum([]).after(setup);
+      read().set({ teardownOf: setup });
+    },
     () => ({ read: read(), sum: sum([]) }),
   ];
   for (const [i, build] of ordered.entries()) define(`ordered${i}`, build);
@@ -167,7 +274,13 @@ test("workflow_letsNoSkippedStepSkipLaterOnesUnnoticed", () => {
     workflow.when(params.full, () => (step = read()));
     return step;
   };
-  for (const build of [(params) => { read().when(params.full); sum([]); }, (params) => sum([]).after(optional(params))]) {
+  for (const build of [
+    (params) => {
+      read().when(params.full);
+      sum([]);
+    },
+    (params) => sum([]).after(optional(params)),
+  ]) {
     assert.throws(() => define("skips", build), /triggerRule: "none_failed"/);
     workflows.delete("skips");
   }
@@ -177,28 +290,86 @@ test("workflow_letsNoSkippedStepSkipLaterOnesUnnoticed", () => {
 
 test("workflow_refusesWhatWouldBeDecidedAtTheUpload", () => {
   const awaits = async () => void (await read());
-  const orNothing = (rows) => { try { return [...rows]; } catch { return [rows]; } };
+  const orNothing = (rows) => {
+    try {
+      return [...rows];
+    } catch {
+      return [rows];
+    }
+  };
   const refused = [
-    [() => { const rows = read(); if (rows) sum(rows); }, /"if \(rows".*step\.when/],
-    [() => { const { ok } = read(); sum(ok ? ok : []); }, /"ok \?"/],
+    [
+      () => {
+        const rows = read();
+        if (rows) sum(rows);
+      },
+      /"if \(rows".*step\.when/,
+    ],
+    [
+      () => {
+        const { ok } = read();
+        sum(ok ? ok : []);
+      },
+      /"ok \?"/,
+    ],
     [(params) => read(params.limit ?? 5), /"params\.limit \?\?".*default in its schema/],
-    [(params) => { const limit = params.limit; read(`${limit || 5}`); }, /"limit \|\|"/],
+    [
+      (params) => {
+        const limit = params.limit;
+        read(`${limit || 5}`);
+      },
+      /"limit \|\|"/,
+    ],
     [({ limit = 5 }) => read(limit), /limit = 5/],
     [() => sum(read(1) ?? []), /"read\(1\) \?\?"/],
-    [() => { const a = read(), b = read(); sum(b ? [a, b] : []); }, /"b \?"/],
-    [() => { const rows = read(); sum(null === rows ? [] : rows); }, /"=== rows/],
-    [() => { const rows = read(); sum([rows, `${rows}`.length]); }, /workflow\.test\.js:\d+: .*cannot test or change/],
-    [() => { const name = read(); sum([name]).set({ queue: `${name}` }); }, /cannot test or change/],
+    [
+      () => {
+        const a = read(),
+          b = read();
+        sum(b ? [a, b] : []);
+      },
+      /"b \?"/,
+    ],
+    [
+      () => {
+        const rows = read();
+        sum(null === rows ? [] : rows);
+      },
+      /"=== rows/,
+    ],
+    [
+      () => {
+        const rows = read();
+        sum([rows, `${rows}`.length]);
+      },
+      /workflow\.test\.js:\d+: .*cannot test or change/,
+    ],
+    [
+      () => {
+        const name = read();
+        sum([name]).set({ queue: `${name}` });
+      },
+      /cannot test or change/,
+    ],
     [() => sum({ [read()]: 1 }), /as a key/],
     [() => void awaits(), /workflow\.test\.js:\d+: .*remove async and await/],
     [() => sum(orNothing(read())), /workflow\.test\.js:\d+: .*loop over this value/],
-    [(params) => {
-      /* a comment
+    [
+      (params) => {
+        /* a comment
          of two lines */
-      sum(params.rows || []);
-    }, /line 4 of its function/],
+        sum(params.rows || []);
+      },
+      /line 4 of its function/,
+    ],
     [() => read(Date.now()), /at the upload/],
-    [() => { read.s(1); sum([]); }, /workflow\.test\.js:\d+: .*call the task itself/],
+    [
+      () => {
+        read.s(1);
+        sum([]);
+      },
+      /workflow\.test\.js:\d+: .*call the task itself/,
+    ],
   ];
   for (const [i, [build, fix]] of refused.entries()) {
     assert.throws(() => define(`decided${i}`, build), fix, String(build));
@@ -207,15 +378,33 @@ test("workflow_refusesWhatWouldBeDecidedAtTheUpload", () => {
   const settings = { limit: 0 };
   define("constants", ({ limit }) => {
     const rows = read(settings.limit || 5);
-    if (!settings.limit) sum(rows).when(`${limit} > 0 && ${rows.ok} != false`).set({ link: [read.s()] });
+    if (!settings.limit)
+      sum(rows)
+        .when(`${limit} > 0 && ${rows.ok} != false`)
+        .set({ link: [read.s()] });
   });
 });
 
 test("task_failsIfItDropsACanvas", async () => {
-  const dropped = [() => void read.map([1]), async () => void (await chain(read.s(1), sum.s())), () => read.map([1]).set({ labels: { a: "b" } })];
+  const dropped = [
+    () => void read.map([1]),
+    async () => void (await chain(read.s(1), sum.s())),
+    () => read.map([1]).set({ labels: { a: "b" } }),
+  ];
   for (const [i, handler] of dropped.entries()) {
     const { error } = await run(task(`drops${i}`, handler));
     assert.match(error.message, /workflow\.test\.js:\d+: .*never starts it: add \.delay\(\)/);
   }
-  assert.equal((await run(task("starts", () => chain(read.map([1, 2]), sum.s()).delay().get()))).result, 2);
+  assert.equal(
+    (
+      await run(
+        task("starts", () =>
+          chain(read.map([1, 2]), sum.s())
+            .delay()
+            .get(),
+        ),
+      )
+    ).result,
+    2,
+  );
 });

@@ -1,0 +1,14 @@
+import { Buffer } from "node:buffer";
+
+/** Returns a string or binary data as a Buffer, which shares the memory of the latter. */
+export function toBuffer(data, encoding) {
+  if (typeof data === "string") return Buffer.from(data, encoding);
+  if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+  if (data instanceof ArrayBuffer) return Buffer.from(data);
+  throw Object.assign(new TypeError("the data must be a string, a Buffer, a typed array or an ArrayBuffer"), {
+    code: "ERR_INVALID_ARG_TYPE",
+  });
+}
+
+/** Returns a Buffer as a string if there is an encoding. */
+export const encoded = (buffer, encoding) => (encoding && encoding !== "buffer" ? buffer.toString(encoding) : buffer);

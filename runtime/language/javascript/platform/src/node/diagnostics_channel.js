@@ -1,0 +1,3 @@
+import * as channels from "dc-browser";
+
+export default { ...channels };

@@ -1,0 +1,1 @@
+export default { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval, clearImmediate };

@@ -1,0 +1,37 @@
+// JSON for the values that a task sends and receives. It refuses those that JSON would change without notice.
+import { Fatal } from "./errors.js";
+
+/** Throws a TypeError for a value that JSON.stringify would turn into {} or null. */
+export function checkValue(value) {
+  if (value instanceof Map) throw new TypeError("a Map cannot be sent as JSON: use Object.fromEntries(map)");
+  if (value instanceof Set) throw new TypeError("a Set cannot be sent as JSON: use [...set]");
+  if (value instanceof Promise) throw new TypeError("a Promise cannot be sent as JSON: await it");
+  if (value instanceof ArrayBuffer) throw new TypeError("an ArrayBuffer cannot be sent as JSON: encode it as base64");
+  if (typeof value === "number" && !Number.isFinite(value))
+    throw new TypeError(`${value} cannot be sent as JSON: use null or a string`);
+  return value;
+}
+
+/** Works like JSON.stringify, with checkValue for each part. */
+export function stringify(value) {
+  const text = JSON.stringify(value);
+  const isSuspect = text?.includes("{}") || text?.includes("null"); // a replacer is slow
+  return isSuspect ? JSON.stringify(value, (_, part) => checkValue(part)) : text;
+}
+
+/** Works like JSON.parse, but throws a Fatal of this type rather than change the digits of an integer. */
+export function parse(text, type = "invalid_value") {
+  const value = JSON.parse(text);
+  if (!hasLargeNumber(value)) return value;
+  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g)) {
+    if (/^-?\d{16,}$/.test(token) && String(Number(token)) !== token) {
+      throw new Fatal(`JavaScript would round the integer ${token}: send it as a string`, { type });
+    }
+  }
+  return value;
+}
+
+function hasLargeNumber(value) {
+  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
+  return typeof value === "object" && value !== null && Object.values(value).some(hasLargeNumber);
+}
