@@ -72,6 +72,7 @@ nav:
       - Running tasks:
           - guides/tasks.md
           - guides/clients.md
+          - guides/recipes.md
           - guides/queues.md
           - guides/canvas.md
           - guides/durable-functions.md
