@@ -45,8 +45,8 @@ can be a path; its last part is the module's name. The folder must be new or emp
 		RunE: func(_ *cobra.Command, args []string) error {
 			next, ok := firstSteps[lang]
 			if !ok {
-				return cli.Usagef("--lang %s: use python, javascript, go, rust or c. For other languages, any program that is built for wasm32-wasip1 is a module: "+
-					"see docs/guides/modules.md", lang)
+				return cli.Usagef("--lang %s: use python, typescript, javascript, go, rust or c. "+
+					"For other languages, any program that is built for wasm32-wasip1 is a module: see docs/guides/modules.md", lang)
 			}
 			dir := filepath.Clean(args[0])
 			name := filepath.Base(dir)
@@ -63,14 +63,15 @@ can be a path; its last part is the module's name. The folder must be new or emp
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, javascript, go, rust or c")
-	cli.Complete(cmd, "lang", "python", "javascript", "go", "rust", "c")
+	cmd.Flags().StringVar(&lang, "lang", "python", "`LANGUAGE` of the module: python, typescript, javascript, go, rust or c")
+	cli.Complete(cmd, "lang", "python", "typescript", "javascript", "go", "rust", "c")
 	return cmd
 }
 
 // firstSteps lists the first commands in a new project by language.
 var firstSteps = map[string]string{
 	"python":     "  python3 -m unittest\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
+	"typescript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"javascript": "  npm install && npm test\n  windrow push .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"go":         "  go test .\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
 	"rust":       "  rustup target add wasm32-wasip2\n  cargo test\n  windrow dev --task greet --input '{\"name\": \"you\"}'\n",
@@ -167,7 +168,7 @@ func projectFiles(name, lang string) (map[string][]byte, error) {
 		err = addSDK(files, sdkFolder, windrow.GuestSource())
 	case "rust":
 		files["wit/deps/windrow/task.wit"] = []byte(wit.Task)
-	case "javascript":
+	case "javascript", "typescript":
 		err = addSDK(files, "", javascript.Files)
 	}
 	return files, err
