@@ -9,7 +9,12 @@ import (
 	"strings"
 )
 
-// mysql follows a session with MySQL or MariaDB.
+// mysql tracks a session with MySQL or MariaDB. It records the driver's commands that change the session, and repeats them
+// on a new stream. For example:
+//
+//	SET time_zone = '+00:00'   is repeated after a wait
+//	SET @started = NOW()       would have another value, so the connection is lost at a wait
+//	SELECT GET_LOCK('a', 10)   makes a wait fail until the lock is released
 type mysql struct {
 	Login []byte `json:"login"` // the driver's packets, which the host accepts again
 	// Setup has the commands that have changed the session, each once.
@@ -18,152 +23,149 @@ type mysql struct {
 
 	out              splitter
 	loggedIn         bool
-	locks            map[string]bool // by their names as in the statements; "" for tables
+	locks            map[string]bool // by their names as in the statements, or tableLocks
 	unrestorable     bool            // the session has state that Setup does not restore
 	nextTxConfigured bool            // it has settings for its next transaction
 	foundRowsPending bool            // its last statement has counted rows for the next one
 }
 
 const (
-	mysqlHead     = 4 // bytes: the length and the sequence number
-	mysqlInitDB   = 0x02
-	mysqlQuery    = 0x03
-	mysqlPing     = 0x0e
-	mysqlPrepare  = 0x16
-	mysqlMaxSetup = 64
+	mysqlMaxSetup     = 64
+	mysqlMaxLocks     = 64
+	mysqlMaxInspected = 4 << 10 // bytes at the start of a command
+	tableLocks        = ""      // the key in locks for all locks on tables
 )
 
-func mysqlSize(head []byte) (int, bool) {
-	return int(head[0]) | int(head[1])<<8 | int(head[2])<<16, true
-}
-
-func isMySQLGreeting(p []byte) bool {
-	return len(p) >= mysqlHead && strings.HasPrefix("\x00\x00\x00\x0a", string(p[1:min(len(p), 5)]))
-}
-
+// sent tracks bytes from the driver. All packets before its first command belong to the login.
 func (m *mysql) sent(p []byte) {
 	if m.locks == nil {
 		m.locks = map[string]bool{}
 	}
 	for len(p) > 0 {
 		var packet []byte
-		packet, p = m.out.next(p, mysqlHead, mysqlSize)
+		packet, p = m.out.next(p, mysqlHeaderSize, measureMySQL)
 		switch {
 		case packet == nil:
-		case packet[3] == 0 && len(packet) > mysqlHead:
+		case mysqlSequence(packet) == 0 && len(packet) > mysqlHeaderSize:
 			m.loggedIn = true
-			m.command(packet)
+			m.trackCommand(packet)
 		case !m.loggedIn && len(m.Login) < maxKept:
 			m.Login = append(m.Login, packet...)
 		}
 	}
 }
 
-// command tracks how a command changes the session. Only a setting with a constant value goes into
+// trackCommand tracks how a command changes the session.
+func (m *mysql) trackCommand(packet []byte) {
+	sql := strings.ToLower(string(packet[mysqlHeaderSize+1 : min(len(packet), mysqlMaxInspected)]))
+	m.foundRowsPending = strings.HasPrefix(strings.TrimSpace(sql), "select") && strings.Contains(sql, "sql_calc_found_rows")
+	switch packet[mysqlHeaderSize] {
+	case comInitDB:
+		m.addSetup(packet)
+	case comStmtPrepare:
+		m.unrestorable = true
+	case comQuery:
+		if !isPlain(sql) || strings.Contains(sql, "@") {
+			m.trackQuery(packet, sql)
+		}
+	}
+}
+
+// trackQuery tracks a query, given the start of its SQL in lower case. Only a setting with a constant value goes into
 // Setup, because any other could have a different effect when it is repeated after a wait.
-func (m *mysql) command(packet []byte) {
-	const start = 4 << 10
-	kind, raw := packet[mysqlHead], strings.ToLower(string(packet[mysqlHead+1:min(len(packet), start)]))
-	m.foundRowsPending = strings.HasPrefix(strings.TrimSpace(raw), "select") && strings.Contains(raw, "sql_calc_found_rows")
-	if kind == mysqlQuery && isPlain(raw) && !strings.Contains(raw, "@") {
-		return
+func (m *mysql) trackQuery(packet []byte, sql string) {
+	code := mysqlCode(sql)
+	if strings.Contains(code, "_lock") {
+		m.trackNamedLocks(sql)
 	}
-	text := mysqlCode(raw)
-	has := func(find func(string, string) bool, parts ...string) bool {
-		return kind == mysqlQuery && slices.ContainsFunc(parts, func(part string) bool { return find(text, part) })
-	}
-	if has(strings.Contains, "_lock") {
-		m.namedLocks(raw)
-	}
-	if has(strings.HasPrefix, "commit", "rollback") {
+	if hasAnyPrefix(code, "commit", "rollback") {
 		m.nextTxConfigured = false
 	}
-	isConstant := !has(strings.Contains, "(", ";", "insert_id") && !hasVariable(text)
-	isRepeatable := has(strings.HasPrefix, "set", "use") && isConstant && len(packet) < start
+	isSetting := hasAnyPrefix(code, "set", "use")
+	isConstant := !containsAny(code, "(", ";", "insert_id") && !hasUserVariable(code)
 	switch {
-	case has(strings.HasPrefix, "lock table"), has(strings.HasSuffix, "with read lock"):
-		m.locks[""] = true
-	case has(strings.HasPrefix, "unlock table"):
-		delete(m.locks, "")
-	case has(strings.HasPrefix, "set transaction", "set @@tx_", "set @@transaction_"):
+	case strings.HasPrefix(code, "lock table"), strings.HasSuffix(code, "with read lock"):
+		m.locks[tableLocks] = true
+	case strings.HasPrefix(code, "unlock table"):
+		delete(m.locks, tableLocks)
+	case hasAnyPrefix(code, "set transaction", "set @@tx_", "set @@transaction_"):
 		m.nextTxConfigured = true
-		setsSeveral := has(strings.Contains, "=") && has(strings.Contains, ",")
-		if setsSeveral || has(strings.Contains, ";") {
+		setsSeveral := strings.Contains(code, "=") && strings.Contains(code, ",")
+		if setsSeveral || strings.Contains(code, ";") {
 			m.unrestorable = true
 		}
-	case has(strings.HasPrefix, "set global", "set @@global", "set persist", "set password", "set statement"):
-	case kind == mysqlInitDB, isRepeatable:
-		m.Setup = append(slices.DeleteFunc(m.Setup, func(old []byte) bool { return bytes.Equal(old, packet) }), bytes.Clone(packet))
-		if len(m.Setup) > mysqlMaxSetup {
-			m.Setup, m.unrestorable = nil, true
-		}
-	case kind == mysqlPrepare, has(strings.HasPrefix, "set", "use", "prepare", "/*!", "call", "execute", "begin not atomic"),
-		kind == mysqlQuery && hasVariable(text), has(strings.Contains, " temporary table ", "; set ", "; use ", "; lock ", "; call"):
+	case hasAnyPrefix(code, "set global", "set @@global", "set persist", "set password", "set statement"):
+	// These apply to the server or to one statement, and must not be repeated.
+	case isSetting && isConstant && len(packet) < mysqlMaxInspected:
+		m.addSetup(packet)
+	case isSetting, mayLeaveState(code):
 		m.unrestorable = true
 	}
 }
 
-var mysqlLock = regexp.MustCompile(`(get|release|release_all)_locks?\s*\(\s*([^,)\s]*)`)
+// mayLeaveState reports whether a query that does not start with a setting may still change the session.
+func mayLeaveState(code string) bool {
+	runsUnknownCode := hasAnyPrefix(code, "/*!", "call", "execute", "begin not atomic")
+	createsObject := strings.HasPrefix(code, "prepare") || strings.Contains(code, " temporary table ")
+	changesInLaterStatement := containsAny(code, "; set ", "; use ", "; lock ", "; call")
+	return runsUnknownCode || createsObject || changesInLaterStatement || hasUserVariable(code)
+}
 
-func (m *mysql) namedLocks(sql string) {
-	for _, call := range mysqlLock.FindAllStringSubmatch(sql, -1) {
-		if call[1] != "get" {
-			maps.DeleteFunc(m.locks, func(name string, _ bool) bool { return name == call[2] || call[1] == "release_all" && name != "" })
-		} else if len(m.locks) < mysqlMaxSetup {
-			m.locks[call[2]] = true
+// addSetup appends a command to Setup. A repeated command moves to the end, so that the last value of a setting wins.
+func (m *mysql) addSetup(packet []byte) {
+	m.Setup = slices.DeleteFunc(m.Setup, func(old []byte) bool { return bytes.Equal(old, packet) })
+	m.Setup = append(m.Setup, bytes.Clone(packet))
+	if len(m.Setup) > mysqlMaxSetup {
+		m.Setup = nil
+		m.unrestorable = true
+	}
+}
+
+// mysqlLockCall captures the verb and the first argument of GET_LOCK, RELEASE_LOCK and RELEASE_ALL_LOCKS.
+var mysqlLockCall = regexp.MustCompile(`(get|release|release_all)_locks?\s*\(\s*([^,)\s]*)`)
+
+func (m *mysql) trackNamedLocks(sql string) {
+	for _, call := range mysqlLockCall.FindAllStringSubmatch(sql, -1) {
+		verb, name := call[1], call[2]
+		if verb == "get" {
+			if len(m.locks) < mysqlMaxLocks {
+				m.locks[name] = true
+			}
+			continue
+		}
+		delete(m.locks, name)
+		if verb == "release_all" {
+			maps.DeleteFunc(m.locks, func(held string, _ bool) bool { return held != tableLocks })
 		}
 	}
 }
 
-var mysqlText = regexp.MustCompile(`(?s)(#|-- )[^\n]*|/\*[^!].*?\*/|'(\\.|[^'\\])*'?|"(\\.|[^"\\])*"?|\x60[^\x60]*\x60`)
+// mysqlCommentOrString accepts a string without its closing quote, because the query may be truncated.
+var mysqlCommentOrString = regexp.MustCompile(`(?s)` + strings.Join([]string{
+	`(#|-- )[^\n]*`,
+	`/\*[^!].*?\*/`, // the server executes comments that start with /*!
+	`'(\\.|[^'\\])*'?`,
+	`"(\\.|[^"\\])*"?`,
+	"`[^`]*`",
+}, "|"))
 
-// mysqlCode returns a statement without its comments and quoted texts, and with single spaces.
+// mysqlCode returns a query without its comments and quoted strings. One space separates words, and follows each inner semicolon.
 func mysqlCode(sql string) string {
-	sql = strings.ReplaceAll(mysqlText.ReplaceAllLiteralString(sql, " "), ";", "; ")
-	return strings.Trim(strings.Join(strings.Fields(sql), " "), "; ")
+	sql = mysqlCommentOrString.ReplaceAllLiteralString(sql, " ")
+	sql = strings.ReplaceAll(sql, ";", "; ")
+	sql = strings.Join(strings.Fields(sql), " ")
+	return strings.Trim(sql, "; ")
 }
 
-func hasVariable(sql string) bool { return strings.Count(sql, "@") > 2*strings.Count(sql, "@@") }
+// hasUserVariable reports whether code has an @name. System variables, written @@name, do not count.
+func hasUserVariable(code string) bool { return strings.Count(code, "@") > 2*strings.Count(code, "@@") }
 
-// exchange sends packets, and waits until they have succeeded.
-func (*mysql) exchange(c Conn, packets []byte) error {
-	const ok, failed = 0x00, 0xff
-	var in splitter
-	var packet, p []byte
-	var err error
-	for unsent := packets; err == nil; unsent, p, err = c.Transfer(unsent) {
-		for len(p) > 0 {
-			packet, p = in.next(p, mysqlHead, mysqlSize)
-			if len(packet) > mysqlHead && packet[mysqlHead] == failed {
-				return ErrLost
-			}
-			if len(p) == 0 && len(packet) > mysqlHead+4 && packet[mysqlHead] == ok {
-				return nil
-			}
-			if packets[3] == 0 { // only a login has further packets
-				return ErrLost
-			}
-		}
-	}
-	return ErrLost
+func hasAnyPrefix(s string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
 }
 
-// mysqlRoundTrip sends packets and a ping. It returns all that arrives before the answer to the ping, and whether a transaction is open.
-func mysqlRoundTrip(c Conn, out []byte) (in []byte, open bool, err error) {
-	const pong, pongSize = "\x07\x00\x00\x01\x00\x00\x00", 11 // the status and the number of warnings follow
-	for out = append(out, 1, 0, 0, 0, mysqlPing); len(in) < pongSize || !bytes.HasPrefix(in[len(in)-pongSize:], []byte(pong)); {
-		unsent, p, err := c.Transfer(out)
-		out, in = unsent, append(in, p...)
-		if err != nil || len(in) > maxUnread {
-			return nil, false, ErrLost
-		}
-	}
-	return in[:len(in)-pongSize], in[len(in)-pongSize+len(pong)]&1 != 0, nil
-}
-
-// mysqlStatement returns the packet for a statement of less than 255 bytes.
-func mysqlStatement(sql string) []byte {
-	return append([]byte{byte(len(sql) + 1), 0, 0, 0, mysqlQuery}, sql...)
+func containsAny(s string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s, part) })
 }
 
 var (
@@ -175,17 +177,17 @@ var (
 // roll back a transaction or release a lock, so those are errors. Any other state that a new
 // connection cannot restore only marks the session as lost, because the task may never use it again.
 func (m *mysql) save(s *Session) error {
-	if len(m.Login) < 32 || m.Login[3] != 1 { // another protocol
+	if !isMySQLLogin(m.Login) { // another protocol
 		s.Lost = true
 		return nil
 	}
-	rows, open, err := mysqlRoundTrip(s.Conn, nil) // those that the driver has not read yet
+	rows, inTransaction, err := mysqlSendAndPing(s.Conn, nil) // those that the driver has not read yet
 	s.Unread = append(s.Unread, rows...)
 	s.Lost = m.unrestorable || m.foundRowsPending
 	switch {
 	case err != nil:
 		return err
-	case open:
+	case inTransaction:
 		return errTransaction
 	case m.nextTxConfigured:
 		return errors.New("a task cannot wait after SET TRANSACTION: commit or roll back first, or use SET SESSION TRANSACTION")
@@ -194,7 +196,8 @@ func (m *mysql) save(s *Session) error {
 	case s.Lost:
 		return nil
 	}
-	rows, _, err = mysqlRoundTrip(s.Conn, mysqlStatement("SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
+	// The tags let us find the value without decoding a result set.
+	rows, _, err = mysqlSendAndPing(s.Conn, mysqlCommand(comQuery, "SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
 	found := mysqlInsertID.FindSubmatch(rows)
 	s.Lost = found == nil
 	if !s.Lost {
@@ -203,17 +206,18 @@ func (m *mysql) save(s *Session) error {
 	return err
 }
 
+// reopen repeats the login and Setup on a new stream, and restores LAST_INSERT_ID().
 func (m *mysql) reopen(s *Session) error {
 	m.loggedIn = true
 	err := s.Conn.Open(s.Request)
 	for _, packets := range append([][]byte{m.Login}, m.Setup...) {
-		if err != nil || len(packets) < mysqlHead {
+		if err != nil || len(packets) < mysqlHeaderSize {
 			return ErrLost
 		}
-		err = m.exchange(s.Conn, packets)
+		err = mysqlExpectOK(s.Conn, packets)
 	}
 	if err == nil && m.InsertID != "" {
-		err = m.exchange(s.Conn, mysqlStatement("DO LAST_INSERT_ID("+m.InsertID+")"))
+		err = mysqlExpectOK(s.Conn, mysqlCommand(comQuery, "DO LAST_INSERT_ID("+m.InsertID+")"))
 	}
 	return err
 }

@@ -29,11 +29,11 @@ var outageCodes = []string{
 
 // receivedError follows an error of the server, or of the host's login.
 func (pg *postgres) receivedError(e serverError) {
-	if e.field('R') == abi.ExactlyOnceParameter {
+	if e.field(fieldRoutine) == abi.ExactlyOnceParameter {
 		pg.ExactlyOnce = true
 	}
-	switch severity := e.field('V'); {
-	case severity == "PANIC", severity == "FATAL" && slices.Contains(outageCodes, e.field('C')):
+	switch severity := e.field(fieldSeverity); {
+	case severity == "PANIC", severity == "FATAL" && slices.Contains(outageCodes, e.field(fieldCode)):
 		pg.disconnected(e)
 	case severity == "FATAL": // such as a wrong password or an idle transaction, which would happen again
 		pg.ended = true

@@ -3,420 +3,250 @@ package session
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"iter"
-	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
 
-// postgres follows a session with PostgreSQL. The letters of messages are in "Message Formats" of its manual.
+// postgres tracks a session with PostgreSQL by watching the messages in both directions. Its exported fields are stored
+// at a wait, and are enough to rebuild the session on a new stream.
 type postgres struct {
-	Startup []byte `json:"startup"` // the driver's message, which the host accepts again
-	// Setup has statements that restore the session.
+	// Startup is the driver's StartupMessage, which the host accepts again. It is nil until the driver has sent it,
+	// and empty if the login cannot be repeated.
+	Startup []byte `json:"startup"`
+	// Setup holds the statements that restore the session.
 	Setup [][]byte `json:"setup,omitempty"`
-	// Prepared has the message Parse of each statement, by its name.
+	// Prepared holds the Parse message of each prepared statement, by name.
 	Prepared map[string][]byte `json:"prepared,omitempty"`
-	// Settings has the names of the user's own settings.
+	// Settings holds the names of custom settings, such as app.tenant, which PostgreSQL does not list.
 	Settings []string `json:"settings,omitempty"`
 	// ExactlyOnce reports that a login has shown the option exactly_once.
 	ExactlyOnce bool `json:"exactly_once,omitempty"`
 
 	traffic
-	// changed reports that Setup can be out of date, and local that the transaction has its own settings.
-	// called reports that the transaction has called stored code, whose lasting changes show only at its end.
-	changed, local, called bool
-	computed               bool            // the driver has made a setting with a computed name
-	functions              map[string]bool // the words that it has sent before a parenthesis
+	setupStale      bool            // Setup may be out of date
+	localSettings   bool            // the transaction may have its own settings, which hide the session's values
+	calledCode      bool            // the transaction has called stored code, whose lasting changes show only at its end
+	computedSetting bool            // SQL has computed the name of a setting, so Settings may be incomplete
+	functions       map[string]bool // the names of functions that the driver may have called
 }
 
 // traffic is the state of one stream.
+//
+// The server ends its answer to a login, Query, FunctionCall or Sync with one ReadyForQuery. Code that sends one of these
+// must count it in unanswered, because exchange reads until that is zero.
 type traffic struct {
-	out, in     splitter
-	status      byte   // of the transaction, at the last ReadyForQuery; 0 before the first
-	unanswered  int    // number of these that are still to come
-	markerTable string // see abi.ExactlyOnceParameter
-	extended    bool   // the last statement was a prepared one
-	oldStrings  bool   // a backslash counts in all quoted texts
-	held        []byte // see CommitMarkers.Hold
-	scanned     int    // bytes of held that do not end a request
-	ended       bool   // the reason for the end of the stream is known
-	outage      Outage
+	out, in          splitter
+	status           byte   // of the transaction, at the last ReadyForQuery; 0 before the first
+	unanswered       int    // number of ReadyForQuery messages that are still to come
+	markerTable      string // see abi.ExactlyOnceParameter
+	extended         bool   // the last statement was a prepared one
+	backslashEscapes bool   // standard_conforming_strings is off
+	held             []byte // see CommitMarkers.Hold
+	scanned          int    // bytes of held that do not end a request
+	ended            bool   // the reason for the end of the stream is known
+	outage           Outage
 }
 
+// Limits on the memory of a session.
 const (
-	head          = 5 // bytes: the letter and the length
-	idle          = 'I'
-	inTransaction = 'T'
-	flush         = 'H'
-	terminate     = "X\x00\x00\x00\x04"
-	maxPrepared   = 1000
-	maxSettings   = 100
-	maxFunctions  = 10_000
-	maxUnread     = 64 << 20
+	maxPrepared  = 1000
+	maxSettings  = 100
+	maxFunctions = 10_000
+	maxUnread    = 64 << 20 // bytes
 )
 
-// isPostgresStart recognizes the messages that start a session, or ask for encryption.
-func isPostgresStart(p []byte) bool {
-	return len(p) >= 8 && string(p[:2]) == "\x00\x00" && (string(p[4:6]) == "\x00\x03" || string(p[4:6]) == "\x04\xd2")
-}
-
-func size(message []byte) int { return int(binary.BigEndian.Uint32(message[1:])) + 1 }
-
-// messages yields the complete messages at the start of b.
-func messages(b []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		for len(b) >= head && size(b) >= head && size(b) <= len(b) && yield(b[:size(b)]) {
-			b = b[size(b):]
-		}
-	}
-}
-
-func message(letter byte, body string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{letter}, uint32(len(body)+head-1)), body...)
-}
-
-// texts returns the first two texts of a message.
-func texts(message []byte) (first, second string) {
-	a, rest, _ := bytes.Cut(message[min(head, len(message)):], []byte{0})
-	b, _, _ := bytes.Cut(rest, []byte{0})
-	return string(a), string(b)
-}
-
+// sent tracks bytes from the driver.
 func (pg *postgres) sent(p []byte) {
 	var m []byte
-	for len(p) > 0 && pg.Startup == nil { // these messages have no letter
-		m, p = pg.out.next(p, 8, func(h []byte) (int, bool) { return int(binary.BigEndian.Uint32(h)) - 8, true })
-		if m != nil && m[4] == 0 {
-			pg.Startup, pg.unanswered = bytes.Clone(m), 1
+	for len(p) > 0 && pg.Startup == nil {
+		m, p = pg.out.next(p, startupHeaderSize, measureStartup)
+		// A request for encryption can come first. Unlike a protocol version, its code does not start with a zero.
+		if m != nil && m[lengthSize] == 0 {
+			pg.Startup = bytes.Clone(m)
+			pg.unanswered = 1
 		}
 	}
 	for len(p) > 0 {
-		m, p = pg.out.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] != 'd' })
+		m, p = pg.out.next(p, headerSize, measureSent)
 		if m != nil {
-			pg.follow(m)
+			pg.trackSent(m)
 		}
 	}
 }
 
-// follow follows a message of the driver, which can lack its end. It returns the statements that the message runs.
-func (pg *postgres) follow(m []byte) (list []statement) {
-	first, second := texts(m)
+func measureStartup(header []byte) (bodySize int, keep bool) {
+	return int(binary.BigEndian.Uint32(header)) - startupHeaderSize, true
+}
+
+func measureSent(header []byte) (bodySize int, keep bool) {
+	return messageSize(header) - headerSize, header[0] != msgCopyData
+}
+
+func measureReceived(header []byte) (bodySize int, keep bool) {
+	kind := header[0]
+	return messageSize(header) - headerSize, kind == msgReadyForQuery || kind == msgParameterStatus || kind == msgErrorResponse
+}
+
+// trackSent tracks a message of the driver, which may be truncated. It returns the statements that the message runs.
+// A prepared statement counts when it is bound.
+func (pg *postgres) trackSent(m []byte) (list []statement) {
 	switch m[0] {
-	case 'Q':
-		list, pg.extended = pg.statements(first), false
-		delete(pg.Prepared, "")
+	case msgQuery:
+		sql, _ := cutString(m[headerSize:])
+		list = pg.analyze(sql)
+		pg.extended = false
+		delete(pg.Prepared, "") // a simple query destroys the unnamed statement
 		pg.unanswered++
-	case 'F':
-		list = []statement{{}}
+	case msgFunctionCall:
+		list = []statement{{effect: ordinary}}
 		pg.unanswered++
-	case 'S':
+	case msgSync:
 		pg.unanswered++
-	case 'X':
+	case msgTerminate:
 		pg.ended = true
-	case 'P':
-		if pg.Prepared == nil {
-			pg.Prepared = map[string][]byte{}
-		}
-		if len(pg.Prepared) < maxPrepared || first == "" || pg.markerTable != "" { // the server says if one is missing after a wait
-			pg.Prepared[first] = bytes.Clone(m)
-		}
-	case 'C':
-		if name, isStatement := strings.CutPrefix(first, "S"); isStatement {
+	case msgParse:
+		pg.trackParse(m)
+	case msgClose:
+		target, _ := cutString(m[headerSize:])
+		if name, isStatement := strings.CutPrefix(target, targetStatement); isStatement {
 			delete(pg.Prepared, name)
 		}
-	case 'p': // a password, for which only a connection of the type tcp asks. It cannot log in again
+	case msgPassword: // only a connection of the type tcp asks for one, and it cannot log in again
 		pg.Startup = []byte{}
-	case 'B':
+	case msgBind:
 		pg.extended = true
-		_, sql := texts(pg.Prepared[second])
-		list = append(pg.statements(bindNames(sql, m[min(len(m), head+len(first)+len(second)+2):])), statement{})[:1]
+		list = []statement{pg.boundStatement(m)}
 	}
 	for _, s := range list {
-		pg.changed, pg.local, pg.called = pg.changed || s.changes, pg.local || s.local, pg.called || s.calls
-		pg.computed = pg.computed || s.computes
-		for _, name := range s.settings {
-			if len(pg.Settings) < maxSettings && !slices.Contains(pg.Settings, name) {
-				pg.Settings = append(pg.Settings, name)
-			}
-		}
+		pg.trackStatement(s)
 	}
 	return list
 }
 
-var boundName = regexp.MustCompile(`(?i)set_config"?\s*\(\s*\$\d+`)
+// trackParse remembers a prepared statement. If one is dropped at the limit, the server reports it as missing after a wait.
+// With commit markers there is no limit, because any statement could be a COMMIT.
+func (pg *postgres) trackParse(m []byte) {
+	if pg.Prepared == nil {
+		pg.Prepared = map[string][]byte{}
+	}
+	name, _ := decodeParse(m)
+	if len(pg.Prepared) < maxPrepared || name == "" || pg.markerTable != "" {
+		pg.Prepared[name] = bytes.Clone(m)
+	}
+}
 
-// bindNames writes the parameters that are names of settings into a statement. bind is the message Bind after its two texts.
-func bindNames(sql string, bind []byte) string {
-	if len(bind) < 2 || !strings.Contains(strings.ToLower(sql), "set_config") {
+// boundStatement returns the statement that a Bind message refers to. An unknown one counts as ordinary.
+func (pg *postgres) boundStatement(bind []byte) statement {
+	name, parameters := decodeBind(bind)
+	_, sql := decodeParse(pg.Prepared[name])
+	if list := pg.analyze(inlineSettingNames(sql, parameters)); len(list) > 0 {
+		return list[0]
+	}
+	return statement{effect: ordinary}
+}
+
+func (pg *postgres) trackStatement(s statement) {
+	pg.setupStale = pg.setupStale || s.changesSession
+	pg.localSettings = pg.localSettings || s.setsLocal
+	pg.calledCode = pg.calledCode || s.callsCode
+	pg.computedSetting = pg.computedSetting || s.computesName
+	for _, name := range s.settings {
+		if len(pg.Settings) < maxSettings && !slices.Contains(pg.Settings, name) {
+			pg.Settings = append(pg.Settings, name)
+		}
+	}
+}
+
+var boundSettingName = regexp.MustCompile(`(?i)set_config"?\s*\(\s*\$\d+`)
+
+// inlineSettingNames replaces the parameters that name settings: set_config($1, $2, false) becomes
+// set_config('app.tenant', $2, false). The result is only analyzed, and never sent.
+func inlineSettingNames(sql string, parameters []byte) string {
+	if len(parameters) < countSize || !strings.Contains(strings.ToLower(sql), "set_config") {
 		return sql
 	}
-	values := map[string][]byte{}
-	for rest := bind[min(len(bind), 4+2*int(binary.BigEndian.Uint16(bind))):]; len(rest) >= 4; { // after the formats
-		end := min(len(rest), 4+max(0, int(int32(binary.BigEndian.Uint32(rest)))))
-		values[strconv.Itoa(len(values)+1)], rest = rest[4:end], rest[end:]
-	}
-	return boundName.ReplaceAllStringFunc(sql, func(call string) string {
+	values := parameterValues(parameters)
+	return boundSettingName.ReplaceAllStringFunc(sql, func(call string) string {
 		start, number, _ := strings.Cut(call, "$")
-		return start + "'" + strings.ReplaceAll(fmt.Sprintf("%.200s", values[number]), "'", " ") + "'"
+		name := fmt.Sprintf("%.200s", values[number])
+		return start + "'" + strings.ReplaceAll(name, "'", " ") + "'"
 	})
 }
 
-// statements notes the functions that a text can call. It can leave out the statements that matter only for markers.
-func (pg *postgres) statements(sql string) []statement {
+// analyze returns the statements in sql, and tracks the functions that it may call. Without commit markers, only changes
+// to the session matter, so it returns nothing for a plain read or write.
+func (pg *postgres) analyze(sql string) []statement {
 	lower := strings.ToLower(sql)
-	if pg.functions == nil {
-		pg.functions = map[string]bool{}
-	}
-	for before := range strings.SplitSeq(lower[:max(0, strings.LastIndexByte(lower, '('))], "(") {
-		before = strings.TrimRight(before, "\" \t\r\n")
-		name := before[strings.LastIndexAny(before, "\" \t\r\n.,;'=<>+-*/|[")+1:]
-		if len(name) < 64 && !pg.functions[name] && len(pg.functions) < maxFunctions {
-			pg.functions[strings.Clone(name)] = true
-		}
-	}
+	pg.trackFunctions(lower)
 	if pg.markerTable == "" && isPlain(strings.TrimPrefix(lower, "begin;")) {
 		return nil
 	}
 	return statements(sql)
 }
 
+// trackFunctions remembers each word before an opening parenthesis. That includes keywords such as "values", which is
+// harmless: captureState only looks up the names of real functions.
+func (pg *postgres) trackFunctions(sql string) {
+	const (
+		maxIdentifier = 63 // bytes, in PostgreSQL
+		quoteOrSpace  = "\" \t\r\n"
+		separators    = quoteOrSpace + ".,;'=<>+-*/|["
+	)
+	if pg.functions == nil {
+		pg.functions = map[string]bool{}
+	}
+	lastParenthesis := max(0, strings.LastIndexByte(sql, '('))
+	for before := range strings.SplitSeq(sql[:lastParenthesis], "(") {
+		before = strings.TrimRight(before, quoteOrSpace)
+		name := before[strings.LastIndexAny(before, separators)+1:]
+		if len(name) <= maxIdentifier && !pg.functions[name] && len(pg.functions) < maxFunctions {
+			pg.functions[strings.Clone(name)] = true
+		}
+	}
+}
+
+// received tracks bytes from the server.
 func (pg *postgres) received(p []byte) {
 	for len(p) > 0 && pg.Startup != nil {
 		var m []byte
-		m, p = pg.in.next(p, head, func(h []byte) (int, bool) { return size(h) - head, h[0] == 'Z' || h[0] == 'S' || h[0] == 'E' })
-		switch {
-		case len(m) > head && m[0] == 'Z':
-			pg.status = m[head]
-			if pg.status == idle {
-				pg.changed, pg.local, pg.called = pg.changed || pg.called, false, false
-			}
-			pg.unanswered = max(pg.unanswered-1, 0)
-		case len(m) > head && m[0] == 'E':
-			pg.receivedError(m)
-		case len(m) > head:
-			if name, value, _ := bytes.Cut(m[head:len(m)-1], []byte{0}); string(name) == abi.ExactlyOnceParameter {
-				pg.markerTable, pg.ExactlyOnce = string(value), true
-			} else if string(name) == "standard_conforming_strings" {
-				pg.oldStrings = string(value) == "off"
-			}
-		case m != nil && m[0] == 'G' && pg.extended: // during COPY, the server ignores the Sync that has followed Execute
-			pg.unanswered = 0
+		m, p = pg.in.next(p, headerSize, measureReceived)
+		if m != nil {
+			pg.trackReceived(m)
 		}
 	}
 }
 
-var errLarge = fmt.Errorf("%w: with exactly_once, a request or an answer outside of a transaction can have %d MiB", ErrLost, maxUnread>>20)
-
-// transfer calls c.Transfer, and follows what arrives.
-func (pg *postgres) transfer(c Conn, out []byte) (unsent, in []byte, err error) {
-	unsent, in, err = c.Transfer(out)
-	pg.received(in)
-	if err != nil {
-		pg.disconnected(err)
+func (pg *postgres) trackReceived(m []byte) {
+	kind, body := m[0], m[headerSize:]
+	if kind == msgCopyInResponse && pg.extended {
+		pg.unanswered = 0 // during COPY, the server ignores the Sync that has followed Execute
 	}
-	return unsent, in, err
-}
-
-// exchange sends bytes that it does not follow, and returns all that arrives until the server has answered everything.
-func (pg *postgres) exchange(c Conn, request []byte) (answer []byte, err error) {
-	for err == nil && (len(request) > 0 || pg.unanswered > 0 || len(pg.in.message) > 0) {
-		var p []byte
-		request, p, err = pg.transfer(c, request)
-		answer = append(answer, p...)
-		if len(answer) > maxUnread {
-			return nil, errLarge
+	if len(body) == 0 {
+		return
+	}
+	switch kind {
+	case msgReadyForQuery:
+		pg.status = body[0]
+		pg.unanswered = max(pg.unanswered-1, 0)
+		if pg.status == txIdle {
+			pg.setupStale = pg.setupStale || pg.calledCode
+			pg.localSettings = false
+			pg.calledCode = false
+		}
+	case msgErrorResponse:
+		pg.receivedError(m)
+	case msgParameterStatus:
+		name, value := cutString(body[:len(body)-1]) // without the value's terminator
+		switch name {
+		case abi.ExactlyOnceParameter:
+			pg.markerTable = string(value)
+			pg.ExactlyOnce = true
+		case "standard_conforming_strings":
+			pg.backslashEscapes = string(value) == "off"
 		}
 	}
-	return answer, err
-}
-
-// pass sends a request of the driver without waiting for its answer.
-func (pg *postgres) pass(s *Session, request []byte) (err error) {
-	for err == nil && len(request) > 0 {
-		var p []byte
-		request, p, err = pg.transfer(s.Conn, request)
-		s.Unread = append(s.Unread, p...)
-		if len(s.Unread) > maxUnread {
-			return errLarge
-		}
-	}
-	return err
-}
-
-// drain lets the server answer all requests of the driver.
-func (pg *postgres) drain(s *Session) error {
-	answer, err := pg.exchange(s.Conn, nil)
-	s.Unread = append(s.Unread, answer...)
-	return err
-}
-
-// serverError is the message ErrorResponse.
-type serverError []byte
-
-func (e serverError) field(letter byte) string {
-	for f := range bytes.SplitSeq(e[head:], []byte{0}) {
-		if len(f) > 0 && f[0] == letter {
-			return string(f[1:])
-		}
-	}
-	return ""
-}
-
-func (e serverError) Error() string { return e.field('M') }
-
-func errorIn(answer []byte) error {
-	for m := range messages(answer) {
-		if m[0] == 'E' {
-			return serverError(m)
-		}
-	}
-	return nil
-}
-
-// query runs a statement with one column, of which the driver learns nothing. A simple query would delete its unnamed statement.
-func (pg *postgres) query(s *Session, sql string) (rows [][]byte, err error) {
-	const name, none = "windrow\x00", "\x00\x00"
-	closePortal := message('C', "P"+name) // also at the start, because the server skips it after an error
-	pg.unanswered++
-	answer, err := pg.exchange(s.Conn, slices.Concat(closePortal, message('C', "S"+name), message('P', name+sql+"\x00"+none),
-		message('B', name+name+none+none+none), message('E', name+none+none), closePortal, message('S', "")))
-	ours := false
-	for m := range messages(answer) {
-		ours = ours || m[0] == '3'
-		if !ours || m[0] == 'A' {
-			s.Unread = append(s.Unread, m...)
-		} else if m[0] == 'D' {
-			rows = append(rows, m[min(head+2+4, len(m)):])
-		}
-	}
-	if err != nil || !ours {
-		return nil, ErrLost
-	}
-	return rows, errorIn(answer)
-}
-
-// sessionQuery returns the state of a session: what cannot be restored after "!", the names of the driver's prepared statements
-// after "=", the functions that lead to settings with computed names after "?", and statements that restore the rest.
-// The ids of the user's functions start at 16384.
-const sessionQuery = `WITH RECURSIVE known AS (SELECT name, source FROM pg_settings),
-code AS (SELECT lower(proname) AS name, lower(CASE prosrc WHEN '' THEN pg_get_functiondef(oid) ELSE prosrc END) AS body FROM pg_proc WHERE oid >= 16384),
-computing AS (SELECT name FROM code WHERE strpos(body, 'set') > 0
-		AND regexp_replace(body, $r$` + harmlessPattern + `$r$, '', 'g') ~ $r$` + computedPattern + `$r$
-	UNION SELECT code.name FROM code JOIN computing c ON strpos(body, c.name) > 0
-		AND body ~ ($r$\m$r$ || regexp_replace(c.name, $r$\W$r$, '.', 'g') || $r$"?\s*\($r$))
-SELECT '!an advisory lock' FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
-UNION ALL SELECT '!a temporary table' FROM pg_class WHERE pg_my_temp_schema() <> 0 AND relnamespace = pg_my_temp_schema()
-UNION ALL SELECT '!a channel of LISTEN' FROM pg_listening_channels()
-UNION ALL SELECT '!an open cursor, such as that of iterator()' FROM pg_cursors WHERE is_holdable
-UNION ALL SELECT '?' || name FROM computing
-UNION ALL SELECT format('SELECT set_config(%L, %L, false)', name, current_setting(name, true))
-FROM unnest(ARRAY(SELECT name FROM known WHERE source = 'session' AND name NOT LIKE 'transaction%')
-	|| ARRAY(SELECT replace((regexp_matches(body, $r$` + settingPattern + `$r$, 'g'))[1], '"', '')
-		FROM code WHERE strpos(body, 'set') > 0 EXCEPT SELECT name FROM known) || '{NAMES}'::text[]) AS name
-WHERE current_setting(name, true) IS NOT NULL
-UNION ALL SELECT CASE WHEN from_sql THEN '+' || statement ELSE '=' || name END FROM pg_prepared_statements`
-
-// describe updates Setup, and returns what a new session would lack.
-func (pg *postgres) describe(s *Session) (lacks string, err error) {
-	names := strings.Join(append(slices.Clone(pg.Settings), "role"), ",")
-	rows, err := pg.query(s, strings.Replace(sessionQuery, "NAMES", names, 1))
-	exists := map[string]bool{"": true}
-	pg.Setup = nil
-	for _, row := range rows {
-		switch text := string(row[min(1, len(row)):]); {
-		case bytes.HasPrefix(row, []byte("!")):
-			lacks = text
-		case bytes.HasPrefix(row, []byte("?")):
-			pg.computed = pg.computed || pg.functions[text] || len(pg.functions) == maxFunctions
-		case bytes.HasPrefix(row, []byte("=")):
-			exists[text] = true
-		case !bytes.HasPrefix(row, []byte("+")):
-			pg.Setup = append(pg.Setup, row)
-		case len(statements(text)) == 1: // the server has the whole request, whose other statements must not run again
-			pg.Setup = append(pg.Setup, row[1:])
-		}
-	}
-	s.Lost = lacks != "" || err != nil || pg.computed || pg.local || pg.called || len(pg.Settings) == maxSettings
-	if err != nil {
-		return "", err
-	}
-	maps.DeleteFunc(pg.Prepared, func(name string, m []byte) bool { return !exists[name] || size(m) != len(m) })
-	pg.changed = s.Lost || pg.status != idle
-	return lacks, nil
-}
-
-func (pg *postgres) isBusy() bool {
-	return pg.status == 0 || pg.unanswered+len(pg.out.message)+len(pg.held) > 0
-}
-
-func (pg *postgres) save(s *Session) error {
-	switch {
-	case pg.isBusy():
-		return errors.New("a task cannot wait while one of its queries is running: await it first")
-	case pg.status != idle:
-		return errTransaction
-	case pg.drain(s) != nil:
-		return ErrLost
-	}
-	lacks, err := pg.describe(s)
-	if errors.Is(err, ErrLost) { // after an error of the server, only the session is lost. Other databases speak the same protocol
-		return err
-	}
-	if pg.computed {
-		return errors.New("a task cannot wait after SQL has computed the name of a setting: pass the whole name to set_config, or close the connection")
-	}
-	if lacks != "" {
-		return fmt.Errorf("a task cannot wait while its session in PostgreSQL has %s: end that first, or close the connection", lacks)
-	}
-	return nil
-}
-
-// login opens a new stream.
-func (pg *postgres) login(s *Session) error {
-	if len(pg.Startup) == 0 {
-		return ErrLost
-	}
-	pg.traffic = traffic{unanswered: 1, held: pg.held}
-	if err := s.Conn.Open(s.Request); err != nil {
-		return err
-	}
-	answer, err := pg.exchange(s.Conn, pg.Startup)
-	if refused := errorIn(answer); refused != nil {
-		return fmt.Errorf("%w: %s", ErrLost, refused.Error())
-	}
-	return err
-}
-
-func (pg *postgres) reopen(s *Session) error {
-	if err := pg.login(s); err != nil {
-		return err
-	}
-	return pg.restore(s)
-}
-
-func (pg *postgres) restore(s *Session) error {
-	var request []byte
-	for _, sql := range pg.Setup {
-		request = append(request, message('Q', string(sql)+"\x00")...)
-		pg.unanswered++
-	}
-	answer, err := pg.exchange(s.Conn, request)
-	if err != nil || errorIn(answer) != nil {
-		return ErrLost
-	}
-	request = nil
-	for _, m := range pg.Prepared { // order: they are independent. One that fails now also fails when the driver uses it
-		if len(m) >= head && size(m) == len(m) {
-			request = append(append(request, m...), message('S', "")...)
-			pg.unanswered++
-		}
-	}
-	_, err = pg.exchange(s.Conn, request)
-	return err
 }

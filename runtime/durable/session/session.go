@@ -127,7 +127,7 @@ func (s *Session) IsIdle() bool { return s.Postgres != nil || s.MySQL != nil && 
 func (s *Session) Reopen(next []byte) (err error) {
 	s.begun = true
 	switch {
-	case s.Lost, s.Postgres != nil && string(next) == terminate, s.MySQL != nil && mysqlLooksBack.Match(next):
+	case s.Lost, s.Postgres != nil && string(next) == terminateMessage, s.MySQL != nil && mysqlLooksBack.Match(next):
 		err = ErrLost
 	case s.Postgres != nil:
 		err = s.Postgres.reopen(s)

@@ -41,7 +41,7 @@ func TestStatements_scopeOfSettings(t *testing.T) {
 		"SELECT set_config('a.b', '1', $1)":     {true, true},
 		"CREATE TEMP TABLE t () ON COMMIT DROP": {false, false},
 	} {
-		if s := statements(sql)[0]; [2]bool{s.changes, s.local} != want {
+		if s := statements(sql)[0]; [2]bool{s.changesSession, s.setsLocal} != want {
 			t.Errorf("%q: got %+v, want %v", sql, s, want)
 		}
 	}
@@ -49,8 +49,8 @@ func TestStatements_scopeOfSettings(t *testing.T) {
 
 // The driver pg8000 sends Flush after each message.
 func TestNextRequest_continuesAfterFlush(t *testing.T) {
-	stream := traffic{held: slices.Concat(message('E', ""), message(flush, ""), message('S', ""))}
-	if _, last := stream.nextRequest(); last != 'S' {
+	stream := traffic{held: slices.Concat(message(msgExecute, ""), message(msgFlush, ""), message(msgSync, ""))}
+	if _, last := stream.nextRequest(); last != msgSync {
 		t.Errorf("the request ends with %c", last)
 	}
 }
