@@ -22,7 +22,7 @@ type function struct {
 	slots            map[int]int // of the locals that a site needs
 }
 
-// instruction is a part of the original code.
+// instruction adds the steps for an instruction, and returns what function.original needs to know about it.
 type instruction struct {
 	op  wasm.Opcode
 	raw []byte
@@ -43,12 +43,13 @@ type step struct {
 	live          big.Int // the locals that are needed after a label, at the start of a loop, or during a site
 }
 
+// opCopy marks a step that only copies locals. Wasm has no such opcode.
 const opCopy = 0xff
 
 // block is an open block of the original code.
 type block struct {
 	label     *step
-	otherwise *step // of an if, until its else
+	elseLabel *step // of an if, until its else
 	height    int   // of the stack outside
 	results   []int // locals
 }
@@ -56,21 +57,39 @@ type block struct {
 // flattener is the state while code becomes steps.
 type flattener struct {
 	*function
-	stack   []int          // the local that holds each operand
-	holders map[[2]int]int // by position on the stack and type
-	blocks  []block
-	dead    int // 1 in code that cannot be reached, and one more in each of its blocks
+	stack            []int // the local that holds each operand
+	stackLocals      map[stackPosition]int
+	blocks           []block
+	unreachableDepth int // 1 in code that cannot be reached, and one more in each of its blocks
 }
 
+// stackPosition identifies the local for an operand. Operands with the same height and type share one.
+type stackPosition struct {
+	height    int
+	valueType byte
+}
+
+// flatten turns the code of a function into steps. Wasm cannot jump to the middle of an expression, because the operands
+// on its stack would be missing. So each operand gets a local, here s0 and s1:
+//
+//	local.get x    s0 = x
+//	call g         s1 = g()
+//	i32.add        s0 = s0 + s1
+//
+// To continue after the call, it is now enough to set s0 and s1, and to jump to the third step.
+//
+// Invariant: Wasm's operand stack is empty between steps. flattener.stack names the locals that hold what the original code
+// would have on it.
 func flatten(m *program, index uint32) (_ *function, err error) {
 	defer recoverInvalid(&err)
-	f := flattener{function: &function{m: m, index: index, FuncType: m.TypeOf(index)}, holders: map[[2]int]int{}}
+	f := flattener{function: &function{m: m, index: index, FuncType: m.TypeOf(index)}, stackLocals: map[stackPosition]int{}}
 	locals, code := wasm.SplitBody(m.Functions[index].Body)
 	f.locals = []byte(f.Params)
 	for _, group := range locals {
 		f.locals = append(f.locals, bytes.Repeat([]byte{group.Type}, int(group.Count))...)
 	}
-	results := f.open(wasm.OpBlock, f.Results).results
+	// The body is an implicit block, which its last instruction ends.
+	results := f.openBlock(wasm.OpBlock, f.Results).results
 	for in := range wasm.Instructions(code) {
 		f.code = append(f.code, f.instruction(in))
 	}
@@ -81,11 +100,11 @@ func flatten(m *program, index uint32) (_ *function, err error) {
 	return f.function, nil
 }
 
-func (f *flattener) add(s *step)         { f.steps = append(f.steps, s) }
-func (f *flattener) copy(from, to []int) { f.add(&step{op: opCopy, reads: from, writes: to}) }
-func (f *flattener) top(n int) []int     { return slices.Clone(f.stack[len(f.stack)-n:]) }
-func (f *flattener) at(depth int) *block { return &f.blocks[len(f.blocks)-1-depth] }
-func (f *flattener) operands() []int     { return slices.Clone(f.stack[f.at(0).height:]) }
+func (f *flattener) add(s *step)                { f.steps = append(f.steps, s) }
+func (f *flattener) addCopy(from, to []int)     { f.add(&step{op: opCopy, reads: from, writes: to}) }
+func (f *flattener) top(n int) []int            { return slices.Clone(f.stack[len(f.stack)-n:]) }
+func (f *flattener) enclosing(depth int) *block { return &f.blocks[len(f.blocks)-1-depth] }
+func (f *flattener) operands() []int            { return slices.Clone(f.stack[f.enclosing(0).height:]) }
 
 func (f *flattener) newLocal(t byte) int {
 	f.locals = append(f.locals, t)
@@ -98,20 +117,23 @@ func (f *flattener) pop(n int) []int {
 	return locals
 }
 
+// push adds operands of these types to the stack, and returns their locals.
 func (f *flattener) push(types ...byte) []int {
 	for _, t := range types {
-		key := [2]int{len(f.stack), int(t)}
-		if _, ok := f.holders[key]; !ok {
-			f.holders[key] = f.newLocal(t)
+		key := stackPosition{height: len(f.stack), valueType: t}
+		if _, ok := f.stackLocals[key]; !ok {
+			f.stackLocals[key] = f.newLocal(t)
 		}
-		f.stack = append(f.stack, f.holders[key])
+		f.stack = append(f.stack, f.stackLocals[key])
 	}
 	return f.top(len(types))
 }
 
 // compute adds an instruction that is no branch.
 func (f *flattener) compute(in *wasm.Instruction, operands int, results ...byte) *step {
-	s := &step{op: in.Op, raw: in.Raw, reads: f.pop(operands), writes: f.push(results...)}
+	s := &step{op: in.Op, raw: in.Raw}
+	s.reads = f.pop(operands)
+	s.writes = f.push(results...)
 	f.add(s)
 	return s
 }
@@ -119,32 +141,31 @@ func (f *flattener) compute(in *wasm.Instruction, operands int, results ...byte)
 func (f *flattener) instruction(in *wasm.Instruction) instruction {
 	op := in.Op
 	out := instruction{op: op, raw: in.Raw}
-	switch opens := op == wasm.OpBlock || op == wasm.OpLoop || op == wasm.OpIf; {
-	case f.dead > 0 && opens:
-		f.dead++
-	case f.dead > 1 && op == wasm.OpEnd:
-		f.dead--
-	case f.dead <= 1 && (op == wasm.OpEnd || op == wasm.OpElse):
-		f.close(op)
-	case f.dead > 0:
-	case opens:
+	if f.unreachableDepth > 0 {
+		f.skipUnreachable(op)
+		return out
+	}
+	switch op {
+	case wasm.OpEnd, wasm.OpElse:
+		f.closeBlock(op)
+	case wasm.OpBlock, wasm.OpLoop, wasm.OpIf:
 		t := f.m.BlockType(in)
 		if t.Params != "" {
 			refuse("a block has parameters")
 		}
 		out.operands = f.operands()
-		f.open(op, t.Results)
-	case op == wasm.OpUnreachable:
+		f.openBlock(op, t.Results)
+	case wasm.OpUnreachable:
 		f.compute(in, 0)
-		f.dead = 1
-	case op == wasm.OpReturn:
+		f.unreachableDepth = 1
+	case wasm.OpReturn:
 		f.compute(in, len(f.Results))
-		f.dead = 1
-	case op == wasm.OpBr, op == wasm.OpBrIf:
+		f.unreachableDepth = 1
+	case wasm.OpBr, wasm.OpBrIf:
 		f.branch(op, in.Index)
-	case op == wasm.OpBrTable:
+	case wasm.OpBrTable:
 		f.branch(op, in.Labels...)
-	case op == wasm.OpCall, op == wasm.OpCallIndirect:
+	case wasm.OpCall, wasm.OpCallIndirect:
 		out.call = f.call(in)
 		out.operands = f.operands()
 	default:
@@ -153,27 +174,42 @@ func (f *flattener) instruction(in *wasm.Instruction) instruction {
 	return out
 }
 
+// skipUnreachable skips the code after an unconditional branch, up to the else or end of the branch's block.
+// Such code can pop operands that were never pushed, so it must not touch the stack.
+func (f *flattener) skipUnreachable(op wasm.Opcode) {
+	inSkippedBlock := f.unreachableDepth > 1
+	switch {
+	case op == wasm.OpBlock, op == wasm.OpLoop, op == wasm.OpIf:
+		f.unreachableDepth++
+	case inSkippedBlock && op == wasm.OpEnd:
+		f.unreachableDepth--
+	case !inSkippedBlock && (op == wasm.OpEnd || op == wasm.OpElse):
+		f.closeBlock(op)
+	}
+}
+
 func (f *flattener) call(in *wasm.Instruction) *step {
 	var t wasm.FuncType
 	if in.Op == wasm.OpCall {
 		t = f.m.TypeOf(in.Index)
 	} else {
 		t = f.m.Types[in.Index]
-		t.Params += wasm.Types(wasm.I32) // the slot
+		t.Params += wasm.Types(wasm.I32) // the index in the table
 	}
 	s := f.compute(in, len(t.Params), []byte(t.Results)...)
 	s.callee = in.Index
 	return s
 }
 
+// plain adds an instruction that does not affect the control flow.
 func (f *flattener) plain(in *wasm.Instruction) {
 	switch in.Op {
 	case wasm.OpLocalGet:
-		f.copy([]int{int(in.Index)}, f.push(f.locals[in.Index]))
+		f.addCopy([]int{int(in.Index)}, f.push(f.locals[in.Index]))
 	case wasm.OpLocalSet:
-		f.copy(f.pop(1), []int{int(in.Index)})
+		f.addCopy(f.pop(1), []int{int(in.Index)})
 	case wasm.OpLocalTee:
-		f.copy(f.top(1), []int{int(in.Index)})
+		f.addCopy(f.top(1), []int{int(in.Index)})
 	case wasm.OpGlobalGet:
 		f.compute(in, 0, f.m.Globals[in.Index].Type)
 	case wasm.OpGlobalSet, wasm.OpDrop:
@@ -189,15 +225,23 @@ func (f *flattener) plain(in *wasm.Instruction) {
 	}
 }
 
-func (f *flattener) open(op wasm.Opcode, results string) block {
+// openBlock handles a block, loop or if. The label of a loop is at its start. closeBlock adds the other labels.
+// For example, "if A else B end" becomes:
+//
+//	jump to elseLabel if the condition is zero
+//	A
+//	jump to label
+//	elseLabel: B
+//	label:
+func (f *flattener) openBlock(op wasm.Opcode, results string) block {
 	b := block{label: &step{op: wasm.OpBlock}}
 	switch op {
 	case wasm.OpLoop:
 		b.label.op = wasm.OpLoop
 		f.add(b.label)
 	case wasm.OpIf:
-		b.otherwise = &step{op: wasm.OpBlock}
-		f.add(&step{op: wasm.OpIf, reads: f.pop(1), targets: []*step{b.otherwise}})
+		b.elseLabel = &step{op: wasm.OpBlock}
+		f.add(&step{op: wasm.OpIf, reads: f.pop(1), targets: []*step{b.elseLabel}})
 	}
 	for _, t := range []byte(results) {
 		b.results = append(b.results, f.newLocal(t))
@@ -207,19 +251,21 @@ func (f *flattener) open(op wasm.Opcode, results string) block {
 	return b
 }
 
-// close handles an else or an end.
-func (f *flattener) close(op wasm.Opcode) {
-	b := f.at(0)
-	if f.dead == 0 {
-		f.copy(f.pop(len(b.results)), b.results)
+// closeBlock handles an else or an end. Every path to the end of a block copies its results to block.results,
+// from where they are pushed after the label.
+func (f *flattener) closeBlock(op wasm.Opcode) {
+	b := f.enclosing(0)
+	if f.unreachableDepth == 0 {
+		f.addCopy(f.pop(len(b.results)), b.results)
 	}
-	f.stack, f.dead = f.stack[:b.height], 0
+	f.stack = f.stack[:b.height]
+	f.unreachableDepth = 0
 	if op == wasm.OpElse {
 		f.add(&step{op: wasm.OpBr, targets: []*step{b.label}})
 	}
-	if b.otherwise != nil {
-		f.add(b.otherwise)
-		b.otherwise = nil
+	if b.elseLabel != nil {
+		f.add(b.elseLabel)
+		b.elseLabel = nil
 	}
 	switch {
 	case op == wasm.OpElse:
@@ -230,25 +276,26 @@ func (f *flattener) close(op wasm.Opcode) {
 		f.add(b.label)
 	}
 	for _, local := range b.results {
-		f.copy([]int{local}, f.push(f.locals[local]))
+		f.addCopy([]int{local}, f.push(f.locals[local]))
 	}
 	f.blocks = f.blocks[:len(f.blocks)-1]
 }
 
+// branch handles br, br_if and br_table. A depth of 0 is the innermost block.
 func (f *flattener) branch(op wasm.Opcode, depths ...uint32) {
 	s := &step{op: op}
 	if op != wasm.OpBr {
 		s.reads = f.pop(1)
 	}
 	for _, depth := range depths {
-		b := f.at(int(depth))
+		b := f.enclosing(int(depth))
 		s.targets = append(s.targets, b.label)
 		if b.label.op != wasm.OpLoop && len(b.results) > 0 {
-			f.copy(f.top(len(b.results)), b.results) // harmless if the branch is not taken
+			f.addCopy(f.top(len(b.results)), b.results) // harmless if the branch is not taken
 		}
 	}
 	f.add(s)
 	if op != wasm.OpBrIf {
-		f.dead = 1
+		f.unreachableDepth = 1
 	}
 }
