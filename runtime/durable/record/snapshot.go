@@ -10,15 +10,30 @@ import (
 // PageSize is the unit in which a Writer compares memory, in bytes.
 const PageSize = 4096
 
+const (
+	wordSize = 8  // runs consist of whole words
+	lineSize = 64 // unchanged memory is skipped in steps of this size
+)
+
 // Writer writes a snapshot: the size of a memory, the globals, and the runs of 8-byte words that differ from the image.
 // Equal instances give equal bytes, whichever unchanged pages the Writer has seen.
+//
+// All numbers are unsigned varints. A run starts with its distance from the end of the previous run. If the words at the
+// offsets 16, 24 and 64 have changed, the snapshot is, before compression:
+//
+//	memory size, number of globals, each global
+//	16, 16, the bytes 16 to 31
+//	32, 8, the bytes 64 to 71
+//
+// Invariant: runs are in ascending order, and none crosses the end of a page or of a compressed chunk. So a reader needs
+// only one chunk and one page at a time.
 type Writer struct {
-	plain  []byte // the chunk that is not compressed yet
-	chunks []byte
-	limit  int
-	end    int64 // of the last run in the memory
-	size   int64 // of the chunks before compression
-	sum    uint32
+	plain  []byte      // the chunk that is not compressed yet
+	chunks []byte      // compressed
+	limit  int         // for chunks, in bytes
+	end    int64       // of the last run in the memory
+	size   int64       // of the chunks before compression
+	sum    uint32      // of the chunks before compression
 	base   *baseReader // nil unless the snapshot applies on top of another one
 }
 
@@ -39,41 +54,51 @@ func (w *Writer) Against(base []byte) {
 }
 
 // Page adds the changes of the page at an offset. Pages must come in order.
-func (w *Writer) Page(at int64, now, image *[PageSize]byte) {
-	const word, line = 8, 64
-	if at < w.end {
+func (w *Writer) Page(offset int64, current, image *[PageSize]byte) {
+	if offset < w.end {
 		panic("the pages of a snapshot are not in order")
 	}
 	if w.base != nil {
-		image = w.base.pageAt(at, image)
+		image = w.base.pageAt(offset, image)
 	}
-	if bytes.Equal(now[:], image[:]) {
+	if bytes.Equal(current[:], image[:]) {
 		return
 	}
-	for i := 0; i < PageSize; i += word {
-		if i%line == 0 && bytes.Equal(now[i:i+line], image[i:i+line]) {
-			i += line - word
+	for i := 0; i < PageSize; {
+		if i%lineSize == 0 && bytes.Equal(current[i:i+lineSize], image[i:i+lineSize]) {
+			i += lineSize
 			continue
 		}
-		from := i
-		for i < PageSize && [word]byte(now[i:]) != [word]byte(image[i:]) {
-			i += word
+		start := i
+		for i < PageSize && !sameWord(current[i:], image[i:]) {
+			i += wordSize
 		}
-		if i > from {
-			w.plain = appendBytes(binary.AppendUvarint(w.plain, uint64(at+int64(from)-w.end)), now[from:i])
-			w.end = at + int64(i)
+		if i > start {
+			w.addRun(offset+int64(start), current[start:i])
 		}
+		i += wordSize // the word that has ended the run is unchanged
 	}
 	if len(w.plain) >= chunkSize {
 		w.flush()
 	}
 }
 
+func sameWord(a, b []byte) bool { return [wordSize]byte(a) == [wordSize]byte(b) }
+
+func (w *Writer) addRun(offset int64, run []byte) {
+	w.plain = binary.AppendUvarint(w.plain, uint64(offset-w.end))
+	w.plain = appendBytes(w.plain, run)
+	w.end = offset + int64(len(run))
+}
+
+// flush ends the current chunk. Past the limit it drops the bytes, but still counts them in Sum and Size.
 func (w *Writer) flush() {
 	if len(w.chunks) < w.limit && len(w.plain) > 0 {
 		w.chunks = appendChunk(w.chunks, w.plain)
 	}
-	w.sum, w.size, w.plain = w.Sum(), w.Size(), w.plain[:0]
+	w.sum = w.Sum()
+	w.size = w.Size()
+	w.plain = w.plain[:0]
 }
 
 // Sum returns the checksum of the snapshot.
@@ -85,8 +110,11 @@ func (w *Writer) Size() int64 { return w.size + int64(len(w.plain)) }
 // Finish returns the snapshot, or nil if it has reached its limit or has left out a page of its base.
 func (w *Writer) Finish() (snapshot []byte) {
 	w.flush()
-	snapshot, w.chunks = w.chunks, nil
-	if len(snapshot) >= w.limit || w.base != nil && !w.base.isCovered() {
+	snapshot = w.chunks
+	w.chunks = nil
+	// A page that was not compared would be restored with the base's bytes, which may be out of date.
+	missesBasePage := w.base != nil && !w.base.isCovered()
+	if len(snapshot) >= w.limit || missesBasePage {
 		return nil
 	}
 	return snapshot
@@ -104,10 +132,10 @@ func Restore(snapshot []byte, prepare func(memorySize uint64, globals []uint64) 
 		return err
 	}
 	for in.next() {
-		if in.at+uint64(len(in.run)) > uint64(len(memory)) {
+		if in.runEnd() > uint64(len(memory)) {
 			return ErrDamaged
 		}
-		copy(memory[in.at:], in.run)
+		copy(memory[in.offset:], in.run)
 	}
 	if in.damaged {
 		return ErrDamaged
@@ -117,12 +145,13 @@ func Restore(snapshot []byte, prepare func(memorySize uint64, globals []uint64) 
 
 // snapshotReader reads the runs of a snapshot in order, and decompresses one chunk at a time.
 type snapshotReader struct {
-	at      uint64 // offset of run in the memory
+	offset  uint64 // offset of run in the memory
 	run     []byte // nil after the last one
 	damaged bool
 
-	chunks, plain []byte
-	unread        reader // of plain
+	chunks []byte // those that are still compressed
+	plain  []byte // the current chunk
+	unread reader // of plain
 }
 
 // open reads the beginning of a snapshot.
@@ -142,9 +171,12 @@ func (s *snapshotReader) nextChunk() {
 	s.unread.rest = s.plain
 }
 
+// runEnd returns the offset after the current run.
+func (s *snapshotReader) runEnd() uint64 { return s.offset + uint64(len(s.run)) }
+
 // next advances to the next run, and reports whether there is one.
 func (s *snapshotReader) next() bool {
-	end := s.at + uint64(len(s.run))
+	previousEnd := s.runEnd()
 	s.run = nil
 	if s.damaged || len(s.unread.rest)+len(s.chunks) == 0 {
 		return false
@@ -152,12 +184,14 @@ func (s *snapshotReader) next() bool {
 	if len(s.unread.rest) == 0 {
 		s.nextChunk()
 	}
-	skip, run := s.unread.number(), s.unread.bytes()
-	if s.unread.failed || skip > math.MaxUint32 {
+	gap := s.unread.number()
+	run := s.unread.bytes()
+	if s.unread.failed || gap > math.MaxUint32 {
 		s.damaged = true
 		return false
 	}
-	s.at, s.run = end+skip, run
+	s.offset = previousEnd + gap
+	s.run = run
 	return true
 }
 
@@ -168,10 +202,13 @@ type baseReader struct {
 }
 
 // pageAt returns the page at an offset as it was in the base snapshot. The result is valid until the next call.
-func (b *baseReader) pageAt(at int64, image *[PageSize]byte) *[PageSize]byte {
+func (b *baseReader) pageAt(offset int64, image *[PageSize]byte) *[PageSize]byte {
 	b.page = *image
-	for start := uint64(at); b.run != nil && b.at >= start && b.at+uint64(len(b.run)) <= start+PageSize; b.next() {
-		copy(b.page[b.at-start:], b.run)
+	start := uint64(offset)
+	// A run in a page that was left out is never consumed, which isCovered detects.
+	for b.run != nil && b.offset >= start && b.runEnd() <= start+PageSize {
+		copy(b.page[b.offset-start:], b.run)
+		b.next()
 	}
 	return &b.page
 }
