@@ -76,51 +76,52 @@ const MaxEdges = 1_000_000
 // nodes. Independent nodes keep their written order. Errors in the definition
 // are of type *Error.
 func Sort(d *Definition) ([]SortedNode, error) {
-	a := &sorter{d: d, ups: make([][]int32, len(d.Nodes)), downs: make([][]int32, len(d.Nodes))}
-	for _, step := range [...]func() error{a.name, a.enter, a.connect, a.tearDown, a.sort} {
+	s := &sorter{def: d, ups: make([][]int32, len(d.Nodes)), downs: make([][]int32, len(d.Nodes))}
+	for _, step := range [...]func() error{s.indexNames, s.connectSetups, s.connect, s.connectTeardowns, s.sort} {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
-	guards, err := a.guards()
+	setups, err := s.requiredSetups()
 	if err != nil {
 		return nil, err
 	}
-	weights := a.weights()
-	out := make([]SortedNode, len(a.order))
-	for at, n := range a.order {
-		out[at] = SortedNode{Node: int(n), Ups: a.placed(a.ups[n]), RequiredSetups: a.placed(guards[n]), Weight: weights[n]}
+	priorities := s.priorities()
+	out := make([]SortedNode, len(s.order))
+	for at, n := range s.order {
+		out[at] = SortedNode{Node: int(n), Ups: s.positionsOf(s.ups[n]), RequiredSetups: s.positionsOf(setups[n]), Weight: priorities[n]}
 	}
 	return out, nil
 }
 
 // sorter sorts a definition. It numbers the nodes in their written order.
 type sorter struct {
-	d      *Definition
-	nodes  map[string]int32
-	groups map[string]*group
-	ups    [][]int32
-	downs  [][]int32
-	edges  int
-	order  []int32 // nodes in their final order
-	place  []int32 // final place of each node
+	def      *Definition
+	nodes    map[string]int32
+	groups   map[string]*group
+	ups      [][]int32
+	downs    [][]int32
+	edges    int
+	order    []int32 // nodes in their final order
+	position []int32 // of each node in order
 }
 
-// placed returns the final places of nodes in ascending order.
-func (a *sorter) placed(nodes []int32) []uint32 {
+// positionsOf returns the final positions of nodes in ascending order.
+func (s *sorter) positionsOf(nodes []int32) []uint32 {
 	if len(nodes) == 0 {
 		return nil
 	}
 	out := make([]uint32, len(nodes))
 	for i, n := range nodes {
-		out[i] = uint32(a.place[n])
+		out[i] = uint32(s.position[n])
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
-// join adds an edge.
-func (a *sorter) join(from, to int32) {
-	a.ups[to], a.downs[from] = append(a.ups[to], from), append(a.downs[from], to)
-	a.edges++
+// addEdge makes a node wait for another one. sort removes duplicate edges.
+func (s *sorter) addEdge(from, to int32) {
+	s.ups[to] = append(s.ups[to], from)
+	s.downs[from] = append(s.downs[from], to)
+	s.edges++
 }

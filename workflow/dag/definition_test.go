@@ -194,7 +194,7 @@ func drawn(t *rapid.T) *Definition {
 	var names []string
 	for i := range n {
 		node := Node{Name: fmt.Sprintf("n%d", i), Group: rapid.SampledFrom(paths).Draw(t, "group")}
-		for p := range around(node.Group) {
+		for p := range enclosingGroups(node.Group) {
 			used[p] = true
 		}
 		names = append(names, node.Name)

@@ -9,54 +9,59 @@ import (
 
 // group is a group with all its nodes, including those of inner groups.
 type group struct {
-	path   string
-	nodes  []int32
-	roots  []int32 // nodes without upstream nodes in the group
-	leaves []int32 // nodes without downstream nodes in the group
-	known  bool    // whether roots and leaves are set
+	path        string
+	nodes       []int32
+	roots       []int32 // nodes without upstream nodes in the group
+	leaves      []int32 // nodes without downstream nodes in the group
+	hasBoundary bool    // whether roots and leaves are set
 }
 
-// name numbers the nodes and collects the groups.
-func (a *sorter) name() error {
-	a.nodes, a.groups = make(map[string]int32, len(a.d.Nodes)), map[string]*group{}
-	for i := range a.d.Groups {
-		a.found(a.d.Groups[i].Path)
+// indexNames numbers the nodes and collects the groups.
+func (s *sorter) indexNames() error {
+	s.nodes = make(map[string]int32, len(s.def.Nodes))
+	s.groups = map[string]*group{}
+	for i := range s.def.Groups {
+		s.ensureGroup(s.def.Groups[i].Path)
 	}
-	for i := range a.d.Nodes {
-		n := &a.d.Nodes[i]
-		if _, twice := a.nodes[n.Name]; twice {
+	for i := range s.def.Nodes {
+		n := &s.def.Nodes[i]
+		if _, exists := s.nodes[n.Name]; exists {
 			return &Error{Name: n.Name, Field: "name", Reason: "is also the name of another step"}
 		}
-		a.nodes[n.Name] = int32(i)
-		for g := range around(n.Group) {
-			a.found(g).nodes = append(a.groups[g].nodes, int32(i))
+		s.nodes[n.Name] = int32(i)
+		for path := range enclosingGroups(n.Group) {
+			g := s.ensureGroup(path)
+			g.nodes = append(g.nodes, int32(i))
 		}
 	}
-	for i := range a.d.Nodes {
-		if n := &a.d.Nodes[i]; a.groups[n.Name] != nil {
+	for i := range s.def.Nodes {
+		if n := &s.def.Nodes[i]; s.groups[n.Name] != nil {
 			return &Error{Name: n.Name, Field: "group", Reason: fmt.Sprintf("%q is both a step and a group: rename one of them", n.Name)}
 		}
 	}
 	return nil
 }
 
-func (a *sorter) found(path string) *group {
-	g := a.groups[path]
+func (s *sorter) ensureGroup(path string) *group {
+	g := s.groups[path]
 	if g == nil {
 		g = &group{path: path}
-		a.groups[path] = g
+		s.groups[path] = g
 	}
 	return g
 }
 
-// around yields a group path and the paths of all outer groups.
-func around(path string) func(yield func(string) bool) {
+// enclosingGroups yields a group path and the paths of all outer groups: a.b.c, a.b and a.
+func enclosingGroups(path string) func(yield func(string) bool) {
 	return func(yield func(string) bool) {
 		for path != "" && yield(path) {
-			path = path[:max(strings.LastIndexByte(path, '.'), 0)]
+			path = parentGroup(path)
 		}
 	}
 }
+
+// parentGroup returns the path of the group around a group, or "".
+func parentGroup(path string) string { return path[:max(strings.LastIndexByte(path, '.'), 0)] }
 
 // dependency is an edge between two nodes or groups: to waits for from.
 type dependency struct {
@@ -71,107 +76,115 @@ type nodeOrGroup struct {
 	in    string // the group that contains it
 }
 
-func (a *sorter) thing(name string) (nodeOrGroup, bool) {
-	if n, ok := a.nodes[name]; ok {
-		return nodeOrGroup{node: n, in: a.d.Nodes[n].Group}, true
+func (s *sorter) lookup(name string) (nodeOrGroup, bool) {
+	if n, ok := s.nodes[name]; ok {
+		return nodeOrGroup{node: n, in: s.def.Nodes[n].Group}, true
 	}
-	if g := a.groups[name]; g != nil {
-		return nodeOrGroup{group: g, in: name[:max(strings.LastIndexByte(name, '.'), 0)]}, true
+	if g := s.groups[name]; g != nil {
+		return nodeOrGroup{group: g, in: parentGroup(name)}, true
 	}
 	return nodeOrGroup{}, false
 }
 
-// enter checks the setups and teardowns, and adds their edges.
-func (a *sorter) enter() error {
-	for i := range a.d.Nodes {
-		n := &a.d.Nodes[i]
+// connectSetups checks the setups and teardowns, and adds their edges.
+func (s *sorter) connectSetups() error {
+	for i := range s.def.Nodes {
+		n := &s.def.Nodes[i]
 		if n.Setup && len(n.Teardown) > 0 {
 			return &Error{Name: n.Name, Field: "setup", Reason: "cannot be used together with teardown_of: a step is a setup or a teardown"}
 		}
 		for k, name := range n.Teardown {
 			field := fmt.Sprintf("teardown_of[%d]", k)
-			s, ok := a.nodes[name]
+			setup, ok := s.nodes[name]
 			if !ok {
 				return &Error{Name: n.Name, Field: field, Unknown: name, Reason: fmt.Sprintf("there is no step %q", name)}
 			}
-			if !a.d.Nodes[s].Setup {
+			if !s.def.Nodes[setup].Setup {
 				return &Error{Name: n.Name, Field: field, Reason: fmt.Sprintf("%q is not a setup: set \"setup\": true on it", name)}
 			}
-			a.join(s, int32(i))
+			s.addEdge(setup, int32(i))
 		}
 	}
 	return nil
 }
 
-// connect turns dependencies into edges. It handles inner groups first, because
-// the roots and leaves of a group depend only on the edges inside it.
-func (a *sorter) connect() error {
-	wishes, err := a.wishes()
+// connect turns dependencies into edges. A dependency between groups connects
+// each leaf of the first to each root of the second. If the group load, with the
+// independent nodes x and y, comes after the group extract, with a → b, the new
+// edges are b → x and b → y.
+//
+// Invariant: all dependencies inside a group have become edges before its roots
+// and leaves are computed. That is why the deepest dependencies come first.
+func (s *sorter) connect() error {
+	dependencies, err := s.dependencies()
 	if err != nil {
 		return err
 	}
-	slices.SortStableFunc(wishes, func(x, y dependency) int { return cmp.Compare(y.depth, x.depth) })
-	for _, w := range wishes {
-		to, from := []int32{w.to.node}, []int32{w.from.node}
-		if w.to.group != nil {
-			to = a.ends(w.to.group).roots
+	slices.SortStableFunc(dependencies, func(x, y dependency) int { return cmp.Compare(y.depth, x.depth) })
+	for _, dep := range dependencies {
+		to, from := []int32{dep.to.node}, []int32{dep.from.node}
+		if dep.to.group != nil {
+			to = s.withBoundary(dep.to.group).roots
 		}
-		if w.from.group != nil {
-			from = a.ends(w.from.group).leaves
+		if dep.from.group != nil {
+			from = s.withBoundary(dep.from.group).leaves
 		}
-		if a.edges+len(to)*len(from) > MaxEdges {
-			return a.tooManyEdges(w)
+		if s.edges+len(to)*len(from) > MaxEdges {
+			return s.tooManyEdges(dep)
 		}
 		for _, t := range to {
 			for _, f := range from {
-				a.join(f, t)
+				s.addEdge(f, t)
 			}
 		}
 	}
 	return nil
 }
 
-func (a *sorter) tooManyEdges(w dependency) error {
+func (s *sorter) tooManyEdges(dep dependency) error {
 	e := &Error{Field: "after", Reason: fmt.Sprintf("creates more than %d edges: "+
 		"put a step that does nothing between two large groups, such as {\"wait\": {\"for\": 0}}", MaxEdges)}
-	e.Group = w.to.group != nil
+	e.Group = dep.to.group != nil
 	if e.Group {
-		e.Name = w.to.group.path
+		e.Name = dep.to.group.path
 	} else {
-		e.Name = a.d.Nodes[w.to.node].Name
+		e.Name = s.def.Nodes[dep.to.node].Name
 	}
 	return e
 }
 
-func (a *sorter) wishes() ([]dependency, error) {
+// dependencies resolves the names in After and Refs of all nodes and groups.
+func (s *sorter) dependencies() ([]dependency, error) {
 	var list []dependency
-	add := func(e Error, to nodeOrGroup, names []string) error {
+	// add appends a dependency on each name. location says where errors are reported.
+	add := func(location Error, to nodeOrGroup, names []string) error {
 		for i, name := range names {
-			at := e
-			if e.Field == "after" {
-				at.Field = fmt.Sprintf("after[%d]", i)
+			problem := location
+			if location.Field == "after" {
+				problem.Field = fmt.Sprintf("after[%d]", i)
 			}
-			from, ok := a.thing(name)
+			from, ok := s.lookup(name)
 			if !ok {
-				at.Unknown, at.Reason = name, fmt.Sprintf("there is no step or group %q", name)
-				return &at
+				problem.Unknown = name
+				problem.Reason = fmt.Sprintf("there is no step or group %q", name)
+				return &problem
 			}
 			if within(to, from) || within(from, to) {
-				at.Reason = fmt.Sprintf("%q is inside the other group: only steps outside a group can wait for it", name)
-				return &at
+				problem.Reason = fmt.Sprintf("%q is inside the other group: only steps outside a group can wait for it", name)
+				return &problem
 			}
-			list = append(list, dependency{to, from, shared(to.in, from.in)})
+			list = append(list, dependency{to: to, from: from, depth: commonDepth(to.in, from.in)})
 		}
 		return nil
 	}
-	for i := range a.d.Nodes {
-		n := &a.d.Nodes[i]
+	for i := range s.def.Nodes {
+		n := &s.def.Nodes[i]
 		to := nodeOrGroup{node: int32(i), in: n.Group}
 		if err := add(Error{Name: n.Name, Field: "after"}, to, n.After); err != nil {
 			return nil, err
 		}
 		for _, name := range n.Refs {
-			if _, ok := a.nodes[name]; !ok {
+			if _, ok := s.nodes[name]; !ok {
 				return nil, &Error{Name: n.Name, Unknown: name, Reason: fmt.Sprintf("there is no step %q", name)}
 			}
 		}
@@ -179,9 +192,9 @@ func (a *sorter) wishes() ([]dependency, error) {
 			return nil, err
 		}
 	}
-	for i := range a.d.Groups {
-		g := &a.d.Groups[i]
-		to, _ := a.thing(g.Path)
+	for i := range s.def.Groups {
+		g := &s.def.Groups[i]
+		to, _ := s.lookup(g.Path)
 		if err := add(Error{Name: g.Path, Group: true, Field: "after"}, to, g.After); err != nil {
 			return nil, err
 		}
@@ -197,7 +210,7 @@ func within(inner, outer nodeOrGroup) bool {
 	if inner.group == outer.group {
 		return true
 	}
-	for g := range around(inner.in) {
+	for g := range enclosingGroups(inner.in) {
 		if g == outer.group.path {
 			return true
 		}
@@ -205,8 +218,8 @@ func within(inner, outer nodeOrGroup) bool {
 	return false
 }
 
-// shared returns the number of groups that contain both paths.
-func shared(a, b string) (n int) {
+// commonDepth returns the number of groups that contain both paths.
+func commonDepth(a, b string) (n int) {
 	if a == "" || b == "" {
 		return 0
 	}
@@ -217,35 +230,39 @@ func shared(a, b string) (n int) {
 	return n
 }
 
-// ends computes the roots and leaves of a group. Teardowns are not leaves:
+// withBoundary computes the roots and leaves of a group. Teardowns are not leaves:
 // nodes that wait for the group do not wait for them, as in Airflow.
-func (a *sorter) ends(g *group) *group {
-	if g.known {
+func (s *sorter) withBoundary(g *group) *group {
+	if g.hasBoundary {
 		return g
 	}
-	in := make(map[int32]bool, len(g.nodes))
+	members := make(map[int32]bool, len(g.nodes))
 	for _, n := range g.nodes {
-		in[n] = true
+		members[n] = true
 	}
-	var setups []int32 // setups that only their teardowns wait for
+	isMember := func(n int32) bool { return members[n] }
+	isWork := func(n int32) bool { return members[n] && !s.isTeardown(n) }
+
+	var setups []int32 // those that only teardowns wait for; they are leaves only if there are no others
 	for _, n := range g.nodes {
-		if !slices.ContainsFunc(a.ups[n], func(u int32) bool { return in[u] }) {
+		if !slices.ContainsFunc(s.ups[n], isMember) {
 			g.roots = append(g.roots, n)
 		}
-		if a.tears(n) || slices.ContainsFunc(a.downs[n], func(d int32) bool { return in[d] && !a.tears(d) }) {
+		isLastWork := isWork(n) && !slices.ContainsFunc(s.downs[n], isWork)
+		if !isLastWork {
 			continue
 		}
-		if a.d.Nodes[n].Setup && slices.ContainsFunc(a.downs[n], a.tears) {
+		if s.def.Nodes[n].Setup && slices.ContainsFunc(s.downs[n], s.isTeardown) {
 			setups = append(setups, n)
-			continue
+		} else {
+			g.leaves = append(g.leaves, n)
 		}
-		g.leaves = append(g.leaves, n)
 	}
 	if g.leaves == nil {
 		g.leaves = setups
 	}
-	g.known = true
+	g.hasBoundary = true
 	return g
 }
 
-func (a *sorter) tears(n int32) bool { return len(a.d.Nodes[n].Teardown) > 0 }
+func (s *sorter) isTeardown(n int32) bool { return len(s.def.Nodes[n].Teardown) > 0 }

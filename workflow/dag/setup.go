@@ -11,97 +11,125 @@ import (
 // ones. The start nodes are included only if other nodes lead to them.
 func reach(from []int32, edges [][]int32) (found []bool, count int) {
 	found = make([]bool, len(edges))
-	next := slices.Clone(from)
-	for len(next) > 0 {
-		n := next[len(next)-1]
-		next = next[:len(next)-1]
+	stack := slices.Clone(from)
+	for len(stack) > 0 {
+		n := stack[len(stack)-1]
+		stack = stack[:len(stack)-1]
 		for _, e := range edges[n] {
 			if !found[e] {
 				found[e] = true
 				count++
-				next = append(next, e)
+				stack = append(stack, e)
 			}
 		}
 	}
 	return found, count
 }
 
-// tearDown adds the edges of teardowns without After. Each waits for all nodes
-// downstream of its setups, within its own group. Inner teardowns are handled
-// first, because the outer ones wait for them.
-func (a *sorter) tearDown() error {
-	type open struct {
-		node   int32
-		setups []int32
-		behind int
+// teardown is a teardown node without After, whose edges follow from its setups.
+type teardown struct {
+	node       int32
+	setups     []int32
+	downstream int // number of nodes downstream of the setups
+}
+
+// connectTeardowns makes each teardown without After wait for the work that
+// uses its setups. For example:
+//
+//	create_cluster → create_table → load
+//
+// The teardown drop_table gets an edge from load. That puts it at the end of the
+// work on the cluster, so delete_cluster gets an edge from drop_table. Inner
+// teardowns must therefore come first. Their setups have fewer downstream nodes.
+func (s *sorter) connectTeardowns() error {
+	var teardowns []teardown
+	for i := range s.def.Nodes {
+		n := &s.def.Nodes[i]
+		if len(n.Teardown) == 0 || len(n.After) > 0 {
+			continue
+		}
+		t := teardown{node: int32(i)}
+		for _, name := range n.Teardown {
+			t.setups = append(t.setups, s.nodes[name])
+		}
+		_, t.downstream = reach(t.setups, s.downs)
+		teardowns = append(teardowns, t)
 	}
-	var list []open
-	for i := range a.d.Nodes {
-		if n := &a.d.Nodes[i]; len(n.Teardown) > 0 && len(n.After) == 0 {
-			t := open{node: int32(i)}
-			for _, s := range n.Teardown {
-				t.setups = append(t.setups, a.nodes[s])
-			}
-			_, t.behind = reach(t.setups, a.downs)
-			list = append(list, t)
-		}
-	}
-	slices.SortStableFunc(list, func(x, y open) int { return cmp.Compare(x.behind, y.behind) })
-	for _, t := range list {
-		scope, _ := reach(t.setups, a.downs)
-		after, _ := reach([]int32{t.node}, a.downs)
-		own := a.groups[a.d.Nodes[t.node].Group]
-		for n := range scope {
-			scope[n] = scope[n] && !after[n] && (own == nil || within(nodeOrGroup{in: a.d.Nodes[n].Group}, nodeOrGroup{group: own}))
-		}
-		scope[t.node] = false
-		for _, s := range t.setups { // other teardowns of the same setup do not wait for this one
-			for _, d := range a.downs[s] {
-				scope[d] = scope[d] && !a.tears(d)
-			}
-		}
-		for n, in := range scope {
-			if in && !slices.ContainsFunc(a.downs[n], func(d int32) bool { return scope[d] }) {
-				a.join(int32(n), t.node)
+	slices.SortStableFunc(teardowns, func(x, y teardown) int { return cmp.Compare(x.downstream, y.downstream) })
+	for _, t := range teardowns {
+		scope := s.scopeOf(t)
+		inScope := func(n int32) bool { return scope[n] }
+		for n := range int32(len(scope)) {
+			isLeaf := inScope(n) && !slices.ContainsFunc(s.downs[n], inScope)
+			if isLeaf {
+				s.addEdge(n, t.node)
 			}
 		}
 	}
 	return nil
 }
 
-// maxGuards is the limit of pairs of a node and an indirect setup that it
-// needs.
-const maxGuards = 1_000_000
+// scopeOf returns the set of nodes that a teardown must wait for: those
+// downstream of its setups, within its own group.
+func (s *sorter) scopeOf(t teardown) []bool {
+	scope, _ := reach(t.setups, s.downs)
+	afterTeardown, _ := reach([]int32{t.node}, s.downs) // waiting for these would be a cycle
+	ownGroup := s.groups[s.def.Nodes[t.node].Group]
+	inOwnGroup := func(n int) bool {
+		return ownGroup == nil || within(nodeOrGroup{in: s.def.Nodes[n].Group}, nodeOrGroup{group: ownGroup})
+	}
+	for n := range scope {
+		scope[n] = scope[n] && !afterTeardown[n] && inOwnGroup(n)
+	}
+	scope[t.node] = false
+	for _, setup := range t.setups {
+		for _, sibling := range s.teardownsOf(setup) { // teardowns of one setup do not wait for each other
+			scope[sibling] = false
+		}
+	}
+	return scope
+}
 
-// guards returns, for each node, the setups that it needs but does not wait for
-// directly. These are the upstream setups whose teardown is downstream of the
-// node, or that have none.
-func (a *sorter) guards() ([][]int32, error) {
-	guards, count := make([][]int32, len(a.ups)), 0
-	for i := range a.d.Nodes {
-		if !a.d.Nodes[i].Setup {
+// teardownsOf returns the teardowns directly downstream of a setup.
+func (s *sorter) teardownsOf(setup int32) (teardowns []int32) {
+	for _, n := range s.downs[setup] {
+		if s.isTeardown(n) {
+			teardowns = append(teardowns, n)
+		}
+	}
+	return teardowns
+}
+
+// maxRequiredSetups is the limit of pairs of a node and an indirect setup that
+// it needs.
+const maxRequiredSetups = 1_000_000
+
+// requiredSetups returns, for each node, the setups that it needs but does not
+// wait for directly. These are the upstream setups whose teardown is downstream
+// of the node, or that have none. In setup → a → b → teardown → c, only b has
+// one: a waits for the setup directly, and c no longer needs it.
+func (s *sorter) requiredSetups() ([][]int32, error) {
+	required := make([][]int32, len(s.ups))
+	count := 0
+	for setup := range int32(len(s.def.Nodes)) {
+		if !s.def.Nodes[setup].Setup {
 			continue
 		}
-		s := int32(i)
-		var undone []int32
-		for _, d := range a.downs[s] {
-			if a.tears(d) {
-				undone = append(undone, d)
-			}
-		}
-		before, _ := reach(undone, a.ups)
-		behind, _ := reach([]int32{s}, a.downs)
-		for n, is := range behind {
-			if !is || a.tears(int32(n)) || undone != nil && !before[n] || slices.Contains(a.ups[n], s) {
+		teardowns := s.teardownsOf(setup)
+		beforeTeardown, _ := reach(teardowns, s.ups)
+		afterSetup, _ := reach([]int32{setup}, s.downs)
+		for n := range int32(len(afterSetup)) {
+			usesSetup := afterSetup[n] && (len(teardowns) == 0 || beforeTeardown[n])
+			if !usesSetup || s.isTeardown(n) || slices.Contains(s.ups[n], setup) {
 				continue
 			}
 			count++
-			if count > maxGuards {
-				return nil, &Error{Name: a.d.Nodes[i].Name, Field: "setup",
-					Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all steps together", maxGuards)}
+			if count > maxRequiredSetups {
+				return nil, &Error{Name: s.def.Nodes[setup].Name, Field: "setup",
+					Reason: fmt.Sprintf("has too many setups upstream: the limit is %d for all steps together", maxRequiredSetups)}
 			}
-			guards[n] = append(guards[n], s)
+			required[n] = append(required[n], setup)
 		}
 	}
-	return guards, nil
+	return required, nil
 }
