@@ -17,9 +17,9 @@ func (r *Run) Clear(nodes []uint32, all bool) {
 	for _, n := range nodes {
 		set[n] = true
 	}
-	r.cancelled, r.broken, r.cancel = false, false, 0
+	r.cancelled, r.aborted, r.cancelCursor = false, false, 0
 	for _, n := range nodes {
-		if r.Clears(n, set) || all && r.nodes[n].state != 0 && r.nodes[n].clears < MaxClears {
+		if r.Clears(n, set) || all && r.nodes[n].state != nodeWaiting && r.nodes[n].clears < MaxClears {
 			r.reset(n)
 		}
 	}
@@ -67,7 +67,7 @@ func (g *Graph) Blocked(nodes, interrupted []uint32, stateOf func(n uint32) queu
 // Clears reports whether clearing a set of nodes would reset node n.
 func (r *Run) Clears(n uint32, set map[uint32]bool) bool {
 	p := &r.nodes[n]
-	if p.state == 0 || p.clears == MaxClears {
+	if p.state == nodeWaiting || p.clears == MaxClears {
 		return false
 	}
 	if p.state != queue.Skipped || p.cause == NoNode {
@@ -112,7 +112,7 @@ func (r *Run) finalsAnew(set map[uint32]bool) {
 func (r *Run) causes() {
 	r.cause = NoNode
 	for i := range r.nodes {
-		if p := &r.nodes[i]; p.state == 0 {
+		if p := &r.nodes[i]; p.state == nodeWaiting {
 			p.cause = NoNode
 		}
 	}
@@ -122,11 +122,11 @@ func (r *Run) causes() {
 			continue
 		}
 		if r.g.nodes[i].failsRun {
-			r.cause = r.blame(r.cause, p.cause)
+			r.cause = r.preferredCause(r.cause, p.cause)
 		}
 		for _, d := range r.g.downsOf(uint32(i)) {
-			if q := &r.nodes[d]; q.state == 0 {
-				q.cause = r.blame(q.cause, p.cause)
+			if q := &r.nodes[d]; q.state == nodeWaiting {
+				q.cause = r.preferredCause(q.cause, p.cause)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func (r *Run) RestoreCleared(n, times uint32) {
 
 // RestoreFate restores whether the run was aborted or late. Call it before
 // FinishRestore.
-func (r *Run) RestoreFate(broken, late bool) { r.broken, r.late = broken, late }
+func (r *Run) RestoreFate(aborted, late bool) { r.aborted, r.late = aborted, late }
 
 // SetupScope returns the setups that a node needs, with their teardowns. They
 // run again together with the node, as in Airflow.

@@ -81,7 +81,7 @@ func (r *Run) coreEnded() {
 }
 
 func (r *Run) markWaiting(n uint32) {
-	if r.nodes[n].state == 0 {
+	if r.nodes[n].state == nodeWaiting {
 		r.enqueue(n)
 	}
 }
@@ -99,16 +99,16 @@ func (r *Run) MissedDeadline() bool { return r.late }
 
 // Abort cancels a run that failed before its end. Its final state is failed.
 func (r *Run) Abort() {
-	r.broken = true
+	r.aborted = true
 	r.Cancel()
 }
 
 // Aborted reports whether Abort was called.
-func (r *Run) Aborted() bool { return r.broken }
+func (r *Run) Aborted() bool { return r.aborted }
 
 // Mark ends a waiting node with a state that a user has chosen.
 func (r *Run) Mark(n uint32, state queue.State) (Action, bool) {
-	if n >= uint32(len(r.nodes)) || r.nodes[n].state != 0 {
+	if n >= uint32(len(r.nodes)) || r.nodes[n].state != nodeWaiting {
 		return Action{}, false
 	}
 	cause := NoNode
@@ -121,7 +121,7 @@ func (r *Run) Mark(n uint32, state queue.State) (Action, bool) {
 // Skip ends a waiting node that a branch has not chosen. by is the place of the
 // branch's task.
 func (r *Run) Skip(n, by uint32) (Action, bool) {
-	if n >= uint32(len(r.nodes)) || r.nodes[n].state != 0 {
+	if n >= uint32(len(r.nodes)) || r.nodes[n].state != nodeWaiting {
 		return Action{}, false
 	}
 	return r.endWithout(n, queue.Skipped, by), true

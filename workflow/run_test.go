@@ -127,7 +127,7 @@ func (l *life) restored() *Run {
 		r.RestoreNode(n, l.nodes[n].state, l.nodes[n].cause)
 	}
 	if l.run.cancelled {
-		r.CancelFrom(l.run.cancel)
+		r.CancelFrom(l.run.cancelCursor)
 	}
 	r.FinishRestore(l.run.cancelled)
 	return r
@@ -137,8 +137,8 @@ func (l *life) restored() *Run {
 // false.
 func (r *Run) due(n uint32) bool {
 	p := &r.nodes[n]
-	return !(r.cancelled && r.cancel < uint32(len(r.nodes))) && slices.Contains(r.ready, n) &&
-		(p.state == 0 && r.evaluate(n) != Wait || p.state == queue.Pending && p.made < r.g.nodes[n].size)
+	return !(r.cancelled && r.cancelCursor < uint32(len(r.nodes))) && slices.Contains(r.ready, n) &&
+		(p.state == 0 && r.evaluate(n) != Wait || p.state == queue.Pending && p.created < r.g.nodes[n].size)
 }
 
 func same(t *rapid.T, a, b *Run) {
@@ -155,8 +155,8 @@ func same(t *rapid.T, a, b *Run) {
 			t.Fatalf("node %d: %+v, restored %+v", n, x, y)
 		}
 	}
-	if a.cancel != b.cancel {
-		t.Fatalf("cancelled up to %d, restored %d", a.cancel, b.cancel)
+	if a.cancelCursor != b.cancelCursor {
+		t.Fatalf("cancelled up to %d, restored %d", a.cancelCursor, b.cancelCursor)
 	}
 	if a.open != b.open || a.core != b.core || a.failures != b.failures || a.cause != b.cause {
 		t.Fatalf("%d open, %d of them core, %d failures, cause %d; restored %d, %d, %d, %d", a.open, a.core, a.failures, a.cause, b.open, b.core, b.failures, b.cause)
