@@ -1,7 +1,6 @@
 package airflow
 
 import (
-	"cmp"
 	"context"
 	"io/fs"
 	"maps"
@@ -42,7 +41,13 @@ var besideDAGs = []string{"plugins", "include", "config", "sql"}
 var airflowState = []string{"logs", "airflow.db", "airflow.cfg", "airflow_settings.yaml", "webserver_config.py", "standalone_admin_password.txt",
 	"simple_auth_manager_passwords.json.generated"}
 
-// dagProject is a DAG folder with what belongs to it.
+// dagProject is a DAG folder with what belongs to it. Files get the names that they have in AIRFLOW_HOME, so that imports
+// and relative paths keep working. For a push of shop/dags_prod, the home is shop:
+//
+//	shop/dags_prod/sales.py  becomes dags/sales.py
+//	shop/plugins/hooks.py    becomes plugins/hooks.py
+//	shop/common/db.py        becomes common/db.py, if shop is a project and uploaded code imports common
+//	shop/airflow.cfg         is left out
 type dagProject struct {
 	dags     string            // path of the DAG folder
 	home     string            // path of the folder around it, or dags if that is not a part of the project
@@ -55,19 +60,32 @@ type dagProject struct {
 // findDAGProject returns the files that belong to the DAG folder in dir, or to dir itself.
 func findDAGProject(ctx context.Context, dir string, c *fileset.Collector, note func(string)) (*dagProject, error) {
 	p := newDAGProject(filepath.Join(dir, findDAGFolder(c.Files)))
-	if userHome, _ := os.UserHomeDir(); isDAGsName(p.dags) && (p.dags != dir || filepath.Dir(dir) != userHome && !fileset.Exists(dir, ".git")) {
+	if hasHomeAround(p.dags, dir) {
 		p.home = filepath.Dir(p.dags)
 	}
 	addOmittedDAGFiles(c, p.dags, note)
 	p.add(c.Files)
 	p.addPlaceholders(c)
-	if p.dags == dir && p.home != dir {
+	if p.dags == dir && p.home != dir { // c has only seen the DAG folder
 		if err := p.addNeighbors(ctx, note); err != nil {
 			return nil, err
 		}
 	}
 	p.nestInPackage()
 	return p, fileset.CheckLinks(p.home, dir, p.files)
+}
+
+// hasHomeAround reports whether the parent of a DAG folder belongs to the project. pushed is the folder that the user has named.
+func hasHomeAround(dags, pushed string) bool {
+	if !isDAGsName(dags) {
+		return false
+	}
+	if dags != pushed { // the parent is a part of the push
+		return true
+	}
+	userHome, _ := os.UserHomeDir()
+	isOwnRepository := fileset.Exists(dags, ".git")
+	return filepath.Dir(dags) != userHome && !isOwnRepository
 }
 
 func newDAGProject(dags string) *dagProject {
@@ -83,65 +101,6 @@ func (p *dagProject) removeSetup(setup *airflowSetup) {
 	})
 }
 
-// noteVolumes names the volumes whose files tasks will not find. It returns those that can have files
-// from elsewhere, which are all except empty folders of the project.
-func (p *dagProject) noteVolumes(setup *airflowSetup, note func(string)) (withFiles []string) {
-	home := cmp.Or(setup.home, airflowHomes[0])
-	var missing []string
-	for _, place := range slices.Sorted(maps.Keys(setup.mounts)) {
-		name := strings.TrimPrefix(place, home+"/")
-		isUploaded := place == home || p.files[name] != "" || fileset.HasFolder(p.files, name)
-		isUsual := slices.Contains(airflowState, name) || slices.Contains(besideDAGs, name) && setup.mounts[place] == filepath.Join(p.home, name)
-		if isUploaded || isUsual {
-			continue
-		}
-		missing = append(missing, place)
-		from := setup.mounts[place]
-		isScratch := place == "/tmp" || strings.HasPrefix(from, p.home+string(filepath.Separator)) && len(glob(from, "[^.]*")) == 0
-		if !isScratch {
-			withFiles = append(withFiles, place)
-		}
-	}
-	if len(missing) > 0 {
-		note("tasks do not get these volumes of your Airflow: " + strings.Join(missing, ", ") +
-			". Move files that they read into the project, and keep results in a database or in S3")
-	}
-	return withFiles
-}
-
-// addImportPath adds the folders on PYTHONPATH at the places that they have in Airflow's container. They must be within top.
-func (p *dagProject) addImportPath(ctx context.Context, setup *airflowSetup, top string, note func(string)) error {
-	home := cmp.Or(setup.home, airflowHomes[0])
-	own, _ := p.settings.Tool.Windrow.Env["PYTHONPATH"].(string)
-	for place := range strings.SplitSeq(cmp.Or(own, setup.env["PYTHONPATH"].value), ":") {
-		if !path.IsAbs(place) {
-			place = home + "/" + place
-		}
-		place = path.Clean(place)
-		name, isInHome := strings.CutPrefix(place, home+"/")
-		if place == home || fileset.HasFolder(p.files, name) {
-			continue
-		}
-		dir := cmp.Or(setup.mounted(place), filepath.Join(p.home, filepath.FromSlash(name)))
-		if !isInHome || !fileset.IsVisibleIn(top, dir) || !fileset.Exists(dir, ".") {
-			note("PYTHONPATH has " + place + ", but the upload has no such folder: move its modules into plugins/")
-			continue
-		}
-		c, err := fileset.Collect(ctx, dir, fileset.Selection{Exclude: fileset.NewPatterns(p.settings.Tool.Windrow.Exclude)})
-		if err == nil {
-			err = fileset.CheckLinks(top, top, c.Files)
-		}
-		if err != nil {
-			return err
-		}
-		for inner, file := range c.Files {
-			p.files[path.Join(name, inner)] = file
-		}
-		note("also uploading " + dir + ", which is on PYTHONPATH")
-	}
-	return nil
-}
-
 func isDAGsName(dir string) bool {
 	return strings.HasPrefix(strings.ToLower(filepath.Base(dir)), DAGFolder)
 }
@@ -149,23 +108,29 @@ func isDAGsName(dir string) bool {
 // findDAGFolder returns the name of the folder called dags among the files of a project, or "" if they are those of a DAG folder.
 // At the top, it is the DAG folder unless a file beside it has a DAG. Deeper down, it must have all DAGs.
 func findDAGFolder(files map[string]string) string {
-	folders := map[string]bool{}
+	candidates := map[string]bool{}
+	hasDAGsElsewhere := false
 	for name, file := range files {
-		i := strings.Index("/"+name, "/"+DAGFolder+"/")
-		switch {
-		case i >= 0 && fileset.PythonMatches(file, usesAirflow):
-			folders[name[:i]+DAGFolder] = true
-		case i < 0 && fileset.PythonMatches(file, createsDAG) && !strings.Contains(name, "/"):
-			return ""
-		case i < 0 && fileset.PythonMatches(file, createsDAG) && !strings.Contains("/"+name, "/plugins/"):
-			folders[""] = true
+		if start := strings.Index("/"+name, "/"+DAGFolder+"/"); start >= 0 {
+			if fileset.PythonMatches(file, usesAirflow) {
+				candidates[name[:start]+DAGFolder] = true
+			}
+			continue
 		}
+		isPlugin := strings.Contains("/"+name, "/plugins/")
+		if isPlugin || !fileset.PythonMatches(file, createsDAG) {
+			continue
+		}
+		if !strings.Contains(name, "/") { // a DAG at the top
+			return ""
+		}
+		hasDAGsElsewhere = true
 	}
-	switch list := slices.Collect(maps.Keys(folders)); {
-	case folders[DAGFolder]:
+	if candidates[DAGFolder] {
 		return DAGFolder
-	case len(list) == 1:
-		return filepath.FromSlash(list[0])
+	}
+	if names := slices.Collect(maps.Keys(candidates)); len(names) == 1 && !hasDAGsElsewhere {
+		return filepath.FromSlash(names[0])
 	}
 	return ""
 }
@@ -186,81 +151,33 @@ func (p *dagProject) add(files map[string]string) {
 // addPlaceholders adds the hidden files with which Git keeps empty folders, so that tasks can write to these.
 func (p *dagProject) addPlaceholders(c *fileset.Collector) {
 	for name, file := range c.Omitted {
-		if slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, path.Base(name)) && strings.Contains(name, "/") && !c.Excludes(name) {
+		isPlaceholder := slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, path.Base(name))
+		if isPlaceholder && strings.Contains(name, "/") && !c.Excludes(name) {
 			p.add(map[string]string{name: file})
 		}
 	}
 }
 
-// addNeighbors adds the folders and modules beside the DAG folder that Airflow loads, and those that the code imports or names.
-func (p *dagProject) addNeighbors(ctx context.Context, note func(string)) error {
-	entries, err := os.ReadDir(p.home)
-	if err != nil {
-		return err
-	}
-	settings, err := pydeps.ReadPyproject(p.home)
-	if err != nil {
-		return err
-	}
-	c := fileset.NewCollector(ctx, p.home, settings.Selection())
-	isProject := fileset.Exists(fileset.RepositoryOf(p.home), ".git") || len(setupFiles(p.home)) > 0 ||
-		fileset.Exists(p.home, pydeps.PyprojectFile) || fileset.Exists(p.home, "requirements.txt")
-	var added []string
-	for before := -1; before < len(added); {
-		before = len(added)
-		code := p.code()
-		for _, e := range entries {
-			name, file := e.Name(), filepath.Join(p.home, e.Name())
-			isNeeded := slices.Contains(besideDAGs, name) || isProject && (c.Include.Match(name) || code.imports(strings.TrimSuffix(name, ".py")) || p.names(name))
-			isPacked := slices.Contains(added, name) || file == p.dags || name == DAGFolder
-			if !isNeeded || isPacked {
-				continue
-			}
-			isLocalState := slices.Contains(airflowState, name) || fileset.IsUnneeded(name, e.IsDir()) || fileset.Exists(file, "pyvenv.cfg")
-			if isLocalState || c.Ignored[file] || c.Excludes(name) {
-				continue
-			}
-			if !e.IsDir() {
-				c.Files[name] = file
-			} else if err := c.Add(file, name+"/"); err != nil {
-				return err
-			}
-			added = append(added, name)
-		}
-		p.add(c.Files)
-		p.addPlaceholders(c)
-	}
-	if len(added) > 0 {
-		note("also uploading what lies beside the DAG folder: " + strings.Join(added, ", "))
-	}
-	return nil
-}
-
-// names reports whether the code has a text with a path that contains a name.
-func (p *dagProject) names(name string) bool {
-	pattern := regexp.MustCompile(`["'/]` + regexp.QuoteMeta(name) + `["'/ ]`)
-	for _, text := range p.texts {
-		if strings.Contains(string(text), name) && pattern.Match(text) {
-			return true
-		}
-	}
-	return false
-}
-
 // nestInPackage moves the files into a folder with the name of the home, if they import it as a package.
+// With "from shop.common import db", common/db.py becomes shop/common/db.py.
 func (p *dagProject) nestInPackage() {
-	name, from, to := filepath.Base(p.home), "", filepath.Base(p.home)+"/"
-	if code := p.code(); !code.imports(name) || code.local[name] || name == "airflow" {
+	pkg := filepath.Base(p.home)
+	code := p.code()
+	importsHome := code.imports(pkg) && !code.local[pkg] && pkg != "airflow"
+	if !importsHome {
 		return
 	}
+	var oldPrefix, newPrefix string
 	if p.home == p.dags { // it is a subfolder of the real DAG folder
-		from, to = DAGFolder+"/", DAGFolder+"/"+to
+		oldPrefix = DAGFolder + "/"
+		newPrefix = oldPrefix + pkg + "/"
 	} else {
-		p.folder = to + DAGFolder
+		newPrefix = pkg + "/"
+		p.folder = newPrefix + DAGFolder
 	}
 	moved := map[string]string{}
 	for name, file := range p.files {
-		moved[to+strings.TrimPrefix(name, from)] = file
+		moved[newPrefix+strings.TrimPrefix(name, oldPrefix)] = file
 	}
 	p.files = moved
 }
@@ -270,7 +187,7 @@ func (p *dagProject) homes(usual string) (list []string) {
 	if usual != "" {
 		list = append(list, usual)
 	}
-	p.code()
+	p.code() // fills p.texts
 	for _, home := range airflowHomes {
 		for _, text := range p.texts {
 			if !slices.Contains(list, home) && strings.Contains(string(text), home) {
@@ -303,13 +220,14 @@ func AddNamedFiles(files map[string]string, dir string, text []byte) {
 // files, and DAG files that only have the name of a test. Airflow would also load the others,
 // so note receives a line about them.
 func addOmittedDAGFiles(c *fileset.Collector, dags string, note func(string)) {
-	var left []string
+	var skipped []string
 	for _, name := range slices.Sorted(maps.Keys(c.Omitted)) {
 		file := c.Omitted[name]
 		if _, inside := fileset.Below(dags, file); !inside || c.Excludes(name) {
 			continue
 		}
-		if path.Base(name) == airflowIgnore || fileset.IsTest(name) && !c.Ignored[file] && !fileset.PythonMatches(file, usesTestFramework) {
+		onlyNamedLikeTest := fileset.IsTest(name) && !c.Ignored[file] && !fileset.PythonMatches(file, usesTestFramework)
+		if path.Base(name) == airflowIgnore || onlyNamedLikeTest {
 			c.Files[name] = file
 			continue
 		}
@@ -319,12 +237,12 @@ func addOmittedDAGFiles(c *fileset.Collector, dags string, note func(string)) {
 			case err == nil && e.IsDir() && (e.Name() == ".git" || e.Name() == "node_modules" || fileset.Exists(inner, "pyvenv.cfg")):
 				return filepath.SkipDir
 			case fileset.PythonMatches(inner, usesAirflow):
-				left = append(left, name+filepath.ToSlash(strings.TrimPrefix(inner, file)))
+				skipped = append(skipped, name+filepath.ToSlash(strings.TrimPrefix(inner, file)))
 			}
 			return nil
 		})
 	}
-	if len(left) > 0 {
-		note("these files import Airflow, but are not uploaded because they are tests, hidden, or ignored by Git: " + fileset.Summarize(left, 5))
+	if len(skipped) > 0 {
+		note("these files import Airflow, but are not uploaded because they are tests, hidden, or ignored by Git: " + fileset.Summarize(skipped, 5))
 	}
 }

@@ -1,7 +1,6 @@
 package fileset
 
 import (
-	"bytes"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -24,26 +23,40 @@ type patterns struct {
 }
 
 // NewPatterns compiles a list of patterns. An empty list matches nothing.
+// For example, *.csv becomes ^(?:(?:.*/)?[^/]*\.csv)(?:/|$), whose end also accepts the files in a matching folder.
 func NewPatterns(list []string) patterns {
 	if len(list) == 0 {
 		return patterns{}
 	}
-	wildcards := strings.NewReplacer(`\*\*/`, `(?:.*/)?`, `\*\*`, `.*`, `\*`, `[^/]*`, `\?`, `[^/]`)
+	// The wildcards are replaced after QuoteMeta has escaped them.
+	wildcards := strings.NewReplacer(
+		`\*\*/`, `(?:.*/)?`,
+		`\*\*`, `.*`,
+		`\*`, `[^/]*`,
+		`\?`, `[^/]`,
+	)
 	parts := make([]string, len(list))
 	for i, p := range list {
 		p = strings.TrimSuffix(p, "/")
 		if !strings.Contains(p, "/") {
 			p = "**/" + p
 		}
-		parts[i] = wildcards.Replace(regexp.QuoteMeta(strings.TrimPrefix(path.Clean(p), "/")))
+		p = strings.TrimPrefix(path.Clean(p), "/")
+		parts[i] = wildcards.Replace(regexp.QuoteMeta(p))
 	}
-	return patterns{list, regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
+	return patterns{list: list, all: regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
 }
 
 // Match reports whether a pattern matches a slash-separated name.
 func (p patterns) Match(name string) bool { return p.all != nil && p.all.MatchString(name) }
 
-// Excludes reports whether the user does not want a file.
+// leadsInto reports whether a pattern matches a folder, or starts with its name.
+func (p patterns) leadsInto(folder string) bool {
+	startsWithFolder := func(pattern string) bool { return strings.HasPrefix(pattern, folder+"/") }
+	return p.Match(folder) || slices.ContainsFunc(p.list, startsWithFolder)
+}
+
+// Excludes reports whether the user does not want a file. Include wins over Exclude.
 func (s Selection) Excludes(name string) bool { return s.Exclude.Match(name) && !s.Include.Match(name) }
 
 // addGenerated adds the omitted files that the user has included, and those that programs read without an error if they are
@@ -51,21 +64,23 @@ func (s Selection) Excludes(name string) bool { return s.Exclude.Match(name) && 
 func (c *Collector) addGenerated() {
 	for _, top := range slices.Sorted(maps.Keys(c.Omitted)) {
 		root := c.Omitted[top]
-		// What cannot be read was not meant for tasks.
 		_ = filepath.WalkDir(root, func(file string, e fs.DirEntry, err error) error {
+			if err != nil {
+				return nil //nolint:nilerr // an unreadable file was not meant for tasks
+			}
 			name := top + filepath.ToSlash(strings.TrimPrefix(file, root))
-			switch {
-			case err != nil:
-			case e.IsDir():
-				if isForTools(file) && !c.Include.Match(name) && !slices.ContainsFunc(c.Include.list, func(p string) bool { return strings.HasPrefix(p, name+"/") }) {
-					return filepath.SkipDir
-				}
-			case !e.Type().IsRegular():
-			case c.Include.Match(name), (path.Ext(name) == ".mo" || e.Name() == "staticfiles.json") && !c.Exclude.Match(name):
+			if e.IsDir() && isForTools(file) && !c.Include.leadsInto(name) {
+				return filepath.SkipDir
+			}
+			if !e.Type().IsRegular() {
+				return nil
+			}
+			isGenerated := path.Ext(name) == ".mo" || e.Name() == "staticfiles.json"
+			if c.Include.Match(name) || (isGenerated && !c.Exclude.Match(name)) {
 				c.Files[name] = file
 				delete(c.Omitted, name)
 			}
-			return nil //nolint:nilerr // see above
+			return nil
 		})
 	}
 }
@@ -75,14 +90,20 @@ func (c *Collector) addGenerated() {
 func (c *Collector) EmptyFolders() map[string]string {
 	found := map[string]string{}
 	for name, dir := range c.folders {
-		list, err := os.ReadDir(dir)
-		if err == nil && !c.Excludes(name) && !slices.ContainsFunc(list, func(e fs.DirEntry) bool { return e.IsDir() || !hiddenOrLog.MatchString(e.Name()) }) {
+		if !c.Excludes(name) && countsAsEmpty(dir) {
 			found[name+"/.keep"] = dir
 		}
 	}
 	return found
 }
 
+func countsAsEmpty(dir string) bool {
+	isContent := func(e fs.DirEntry) bool { return e.IsDir() || !hiddenOrLog.MatchString(e.Name()) }
+	entries, err := os.ReadDir(dir)
+	return err == nil && !slices.ContainsFunc(entries, isContent)
+}
+
+// hiddenOrLog matches names such as .gitkeep, app.log and app.log.1.
 var hiddenOrLog = regexp.MustCompile(`^\.|\.log(\.|$)`)
 
 // isForTools reports whether a folder is hidden or has installed packages. Only patterns that name it apply there.
@@ -110,74 +131,6 @@ func TestsFolder(name string) string {
 		return name[:i+len("tests")]
 	}
 	return ""
-}
-
-// forBrowsers lists the extensions of static files.
-var forBrowsers = []string{".css", ".scss", ".less", ".js", ".mjs", ".ts", ".map", ".png", ".jpg", ".jpeg", ".gif", ".svg", ".ico", ".webp", ".avif",
-	".woff", ".woff2", ".ttf", ".otf", ".eot", ".mp3", ".mp4", ".webm"}
-
-// IsStatic reports whether a file is one that a web server sends to browsers.
-func IsStatic(name string) bool {
-	return (strings.Contains("/"+name, "/static/") || strings.Contains("/"+name, "/staticfiles/")) && slices.Contains(forBrowsers, strings.ToLower(path.Ext(name)))
-}
-
-// omitStatic removes the static files of a web application, and returns their names. Those stay whose names are in its Python code,
-// such as the logo for a PDF.
-func (s Selection) omitStatic(files map[string]string) (omitted []string) {
-	named := map[string]bool{}
-	for name := range files {
-		if IsStatic(name) && !s.Include.Match(name) {
-			omitted = append(omitted, name)
-			named[path.Base(name)] = false
-		}
-	}
-	for name, file := range files {
-		if len(omitted) == 0 || path.Ext(name) != ".py" {
-			continue
-		}
-		text, _ := ReadSmall(file) // packing reports the error
-		for word := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '"' || r == '\'' || r == '/' }) {
-			if _, ok := named[string(word)]; ok {
-				named[string(word)] = true
-			}
-		}
-	}
-	omitted = slices.DeleteFunc(omitted, func(name string) bool { return named[path.Base(name)] })
-	for _, name := range omitted {
-		delete(files, name)
-	}
-	slices.Sort(omitted)
-	return omitted
-}
-
-// omitCatalogs removes the sources of translations, because programs read only the compiled ones. It returns those that are not compiled.
-func (s Selection) omitCatalogs(files map[string]string) (uncompiled []string) {
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if base, ok := strings.CutSuffix(name, ".po"); ok && path.Base(path.Dir(name)) == "LC_MESSAGES" && !s.Include.Match(name) {
-			if files[base+".mo"] == "" {
-				uncompiled = append(uncompiled, name)
-			}
-			delete(files, name)
-		}
-	}
-	return uncompiled
-}
-
-// TrimApplication removes what only the web server of an application needs. It notes what would change the results of tasks without an error.
-func (c *Collector) TrimApplication(note func(string)) (static []string) {
-	if names := c.omitCatalogs(c.Files); len(names) > 0 {
-		note("these translations are not compiled, so tasks cannot use them: " + Summarize(names, 2) + ". Run `django-admin compilemessages`, or your own tool")
-	}
-	var ignored []string
-	for _, name := range slices.Sorted(maps.Keys(c.Omitted)) {
-		if c.Ignored[c.Omitted[name]] && path.Ext(name) == ".py" && !IsUnneeded(name, false) && !c.Exclude.Match(name) {
-			ignored = append(ignored, name)
-		}
-	}
-	if len(ignored) > 0 {
-		note("Git ignores these modules, so they are not uploaded: " + Summarize(ignored, 5) + ". If your workers use them, " + IncludeAdvice)
-	}
-	return c.omitStatic(c.Files)
 }
 
 // IncludeAdvice says how to upload omitted files.
