@@ -1,4 +1,5 @@
 <script>
+  /** @import { OpenApproval } from './api.js' */
   import Answer from './Answer.svelte';
   import { brief } from './format.js';
   import { overview } from './overview.svelte.js';
@@ -8,6 +9,7 @@
   import { toasts } from './toasts.svelte.js';
 
   // Questions to people, with their buttons in place.
+  /** @type {{approvals: OpenApproval[]}} */
   let { approvals } = $props();
 
   const path = (a) => `runs/${encodeURIComponent(a.run_id)}/tasks/${encodeURIComponent(a.node)}/answer`;

@@ -1,5 +1,7 @@
 <script>
+  /** @import { Task } from './api.js' */
   // The name of a task with its arguments, as in the code that called it.
+  /** @type {{task: Task}} */
   let { task } = $props();
 </script>
 

@@ -1,8 +1,10 @@
 <script>
+  /** @import { Run, Task } from './api.js' */
   import Copy from './Copy.svelte';
 
   // The OpenTelemetry trace of a task or run, as a fact. It is a link if the node knows the
   // tracing system.
+  /** @type {{of: Task | Run}} */
   let { of } = $props();
 </script>
 

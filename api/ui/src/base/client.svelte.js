@@ -1,3 +1,4 @@
+/** @import { BodyOf, ItemOf, QueryOf, ResponseOf } from './api.js' */
 import { parse } from './exact.js';
 import { save } from './files.js';
 import { route } from './route.svelte.js';
@@ -75,22 +76,49 @@ class Client {
     throw new Problem(answer.status, await answer.json().catch(() => undefined));
   }
 
+  /**
+   * get returns the JSON at a path below /v1/. Like all requests, it throws a Problem if it fails.
+   * @template {string} Path
+   * @param {Path} path
+   * @param {QueryOf<'GET', Path>} [query]
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<ResponseOf<'GET', Path>>}
+   */
   async get(path, query, signal) {
     return parse(await (await this.fetch(path, { query, signal })).text());
   }
 
-  /** all returns the items of all pages of a list. */
+  /**
+   * all returns the items of all pages of a list.
+   * @template {string} Path
+   * @param {Path} path
+   * @param {AbortSignal} [signal]
+   * @param {QueryOf<'GET', Path>} [query]
+   * @returns {Promise<ItemOf<Path>[]>}
+   */
   async all(path, signal, query) {
     const items = [];
+    /** @type {{items: ItemOf<Path>[], next_cursor?: string}} */
     let page;
     do {
-      page = await this.exact(path, { ...query, limit: 1000, cursor: page?.next_cursor }, signal);
+      page = await this.exact(
+        /** @type {string} */ (path),
+        { .../** @type {object} */ (query), limit: 1000, cursor: page?.next_cursor },
+        signal,
+      );
       items.push(...page.items);
     } while (page.next_cursor);
     return items;
   }
 
-  /** exact works like get, but uses the response of early. */
+  /**
+   * exact works like get, but uses the response of early.
+   * @template {string} Path
+   * @param {Path} path
+   * @param {QueryOf<'GET', Path>} [query]
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<ResponseOf<'GET', Path>>}
+   */
   async exact(path, query, signal) {
     const url = this.url(path, query);
     const early = this.#early.get(url);
@@ -111,12 +139,28 @@ class Client {
     return answer;
   }
 
+  /**
+   * post sends JSON with a new idempotency key.
+   * @template {string} Path
+   * @param {Path} path
+   * @param {BodyOf<'POST', Path>} body
+   * @param {Record<string, string>} [more] additional headers
+   * @param {QueryOf<'POST', Path>} [query]
+   * @returns {Promise<ResponseOf<'POST', Path>>}
+   */
   async post(path, body, more, query) {
     const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key(), ...more };
     return (await this.fetch(path, { method: 'POST', query, headers, body: JSON.stringify(body) })).json();
   }
 
-  /** postWithFiles works like post. With files, a list of {name, file}, it sends a form that has the body in one part. */
+  /**
+   * postWithFiles works like post. With files, a list of {name, file}, it sends a form that has the body in one part.
+   * @template {string} Path
+   * @param {Path} path
+   * @param {BodyOf<'POST', Path>} body
+   * @param {{part: string, files: {name: string, file: Blob}[], signal: AbortSignal, onprogress: Function}} upload
+   * @returns {Promise<ResponseOf<'POST', Path>>}
+   */
   async postWithFiles(path, body, { part, files, signal, onprogress }) {
     if (!files.length) return this.post(path, body);
     const form = new FormData();
@@ -130,7 +174,14 @@ class Client {
     return (await this.fetch(path, { method: 'POST', headers, body: form, signal, onprogress })).json();
   }
 
-  /** put replaces an object. version is the one that the user has seen; see ifVersion. */
+  /**
+   * put replaces an object. version is the one that the user has seen; see ifVersion.
+   * @template {string} Path
+   * @param {Path} path
+   * @param {BodyOf<'PUT', Path>} body
+   * @param {number} [version]
+   * @returns {Promise<ResponseOf<'PUT', Path>>}
+   */
   async put(path, body, version) {
     const headers = { 'Content-Type': 'application/json', ...ifVersion(version) };
     return (await this.fetch(path, { method: 'PUT', headers, body: JSON.stringify(body) })).json();

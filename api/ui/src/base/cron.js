@@ -34,3 +34,9 @@ export function cronText(cron) {
   if (number(minute) === undefined || number(hour) === undefined) return cron;
   return `${on} at ${two(hour)}:${two(minute)}`;
 }
+
+/**
+ * timezoneOf returns the time zone of a workflow's schedule, if it has one. A schedule can be just a cron expression.
+ * @param {import('./api.js').WorkflowSchedule} [schedule]
+ */
+export const timezoneOf = (schedule) => (typeof schedule === 'string' ? undefined : schedule?.timezone);

@@ -9,9 +9,10 @@ import { changes } from './stream.svelte.js';
  *
  * The effect runs again when the namespace, the token or anything else changes
  * that the function reads before its first await.
+ * @template T
  */
 export class Live {
-  /** data is the last response. It stays while a new one is read, and after an error. */
+  /** @type {T} data is the last response. It stays while a new one is read, and after an error. */
   data = $state.raw();
   fault = $state('');
   /** loading is true until the first response after a start. */
@@ -27,7 +28,7 @@ export class Live {
   /**
    * every is the polling interval in milliseconds. wakes receives each summary of
    * changes and reports whether to read again at once.
-   * @param {Function} read
+   * @param {(signal: AbortSignal) => Promise<T>} read
    * @param {{every?: number, wakes?: (changes: any) => unknown}} [options]
    */
   constructor(read, { every = 5000, wakes } = {}) {

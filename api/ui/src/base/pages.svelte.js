@@ -1,3 +1,4 @@
+/** @import { ItemOf } from './api.js' */
 import { client } from './client.svelte.js';
 import { paced } from './paced.js';
 
@@ -11,8 +12,10 @@ const TRIES = 10;
 /**
  * Pages shows the beginning of a list: the first page, and further ones on
  * request. After a change, it reads all of them again.
+ * @template {string} Path
  */
 export class Pages {
+  /** @type {ItemOf<Path>[]} */
   items = $state.raw([]);
   /** more is true if the list continues and more of it can be shown. */
   more = $state(false);
@@ -25,6 +28,7 @@ export class Pages {
   #want = PAGE;
   #abort;
 
+  /** @param {Path} path */
   constructor(path) {
     this.#path = path;
   }

@@ -1,10 +1,12 @@
 <script>
+  /** @import { SystemProblem } from '../base/api.js' */
   import Fine from '@lucide/svelte/icons/circle-check';
   import Warning from '@lucide/svelte/icons/triangle-alert';
   import { route } from '../base/route.svelte.js';
 
   // What is wrong with the cluster or with an object in it. Each line leads to
   // the place where it can be solved.
+  /** @type {{problems: SystemProblem[]}} */
   let { problems } = $props();
 
   const PLACE = { webhook: ['settings', 'webhooks'], schedule: ['schedules'], backfill: ['schedules'] };

@@ -1,4 +1,5 @@
 <script>
+  /** @import { FailureGroup } from '../base/api.js' */
   import Fine from '@lucide/svelte/icons/circle-check';
   import { about, errorText, many } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
@@ -10,6 +11,7 @@
 
   // The open failures by cause, so that a hundred equal ones are one line. Runs
   // that exceeded their timeout have no task.
+  /** @type {{failures: FailureGroup[], truncated: boolean}} */
   let { failures, truncated } = $props();
 
   const open = (f) => ({ state: 'failure', cause: f?.cause, open: 'true', group: '' });

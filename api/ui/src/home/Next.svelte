@@ -1,9 +1,11 @@
 <script>
+  /** @import { NextStart } from '../base/api.js' */
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
   import Time from '../base/Time.svelte';
 
   // The next ticks of all schedules, soonest first.
+  /** @type {{next: NextStart[]}} */
   let { next } = $props();
 
   const SHOWN = 8;

@@ -1,4 +1,5 @@
 <script>
+  /** @import { OverviewEnded } from '../base/api.js' */
   import Chart from '../base/Chart.svelte';
   import { about } from '../base/format.js';
   import Skeleton from '../base/Skeleton.svelte';
@@ -7,6 +8,7 @@
   // The finished tasks over time. Dragging over a peak shows only that time in
   // all lists. ended has the same numbers as the sentence above the chart.
   // Revoked tasks are left out, because the statistics count only some of them.
+  /** @type {{history: any, ended: OverviewEnded}} */
   let { history, ended } = $props();
 
   const STATES = [

@@ -1,9 +1,11 @@
 <script>
+  /** @import { Overview } from '../base/api.js' */
   import { count, many } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import { times } from '../base/times.svelte.js';
 
   // The answer in words. Each number leads to the list that it counts.
+  /** @type {{now: Overview, unused: boolean}} */
   let { now, unused } = $props();
 
   const when = $derived(

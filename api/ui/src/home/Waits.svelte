@@ -1,10 +1,12 @@
 <script>
+  /** @import { WaitGroup } from '../base/api.js' */
   import { about, many } from '../base/format.js';
   import { LISTED } from '../base/overview.svelte.js';
   import { route } from '../base/route.svelte.js';
   import Section from '../base/Section.svelte';
 
   // The waiting tasks by reason.
+  /** @type {{waits: WaitGroup[]}} */
   let { waits } = $props();
 
   const href = (w) => route.href('tasks', '', { state: 'pending,retry,deferred', queue: w.queue });

@@ -1,9 +1,11 @@
 <script>
+  /** @import { Module } from '../base/api.js' */
   import { many } from '../base/format.js';
   import Notice from '../base/Notice.svelte';
   import { route } from '../base/route.svelte.js';
 
   // The broken files of a module with DAG files, and the workflows that keep their last good version.
+  /** @type {{module: Module, open?: boolean}} */
   let { module, open = false } = $props();
 
   const errors = $derived(module.import_errors ?? []);

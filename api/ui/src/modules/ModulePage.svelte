@@ -26,7 +26,7 @@
   // contains.
   let { name, onupload } = $props();
 
-  const path = $derived(`modules/${encodeURIComponent(name)}`);
+  const path = $derived(/** @type {const} */ (`modules/${encodeURIComponent(name)}`));
   const live = new Live((signal) => client.exact(path, {}, signal), { every: 15_000 });
   $effect(() => live.start());
   export const touch = () => live.refresh();

@@ -1,4 +1,5 @@
 <script>
+  /** @import { Module, PathOf } from '../base/api.js' */
   import File from '@lucide/svelte/icons/file-code';
   import UploadIcon from '@lucide/svelte/icons/upload';
   import { client } from '../base/client.svelte.js';
@@ -16,6 +17,7 @@
   let file = $state.raw();
   let packed = $state.raw();
   let name = $state('');
+  /** @type {Module} */
   let known = $state.raw(); // the module that gets a new version
   let fault = $state('');
   let busy = $state(false);
@@ -48,6 +50,7 @@
     busy = true;
     fault = '';
     try {
+      /** @type {PathOf<'modules'>} */
       const path = `modules/${encodeURIComponent(name)}`;
       const m = await (
         await client.fetch(path, { method: 'PUT', headers: { 'Content-Type': packed.type }, body: packed.body })

@@ -1,4 +1,5 @@
 <script>
+  /** @import { Module } from '../base/api.js' */
   import Code from '@lucide/svelte/icons/code';
   import Trash from '@lucide/svelte/icons/trash-2';
   import Undo from '@lucide/svelte/icons/undo-2';
@@ -15,11 +16,12 @@
 
   // The versions of a module. The last finished tasks show whether a new one
   // fails more often or is slower.
+  /** @type {{name: string, module: Module, ondone: Function}} */
   let { name, module, ondone } = $props();
 
   const SAMPLE = 1000; // tasks
 
-  const path = $derived(`modules/${encodeURIComponent(name)}`);
+  const path = $derived(/** @type {const} */ (`modules/${encodeURIComponent(name)}`));
   const tasks = new Live(
     (signal) => client.get('tasks', { task: name, state: 'success,failure', limit: SAMPLE }, signal),
     { every: 15_000 },

@@ -1,4 +1,5 @@
 // Turns the fields of the dialog "Run" into a call, and a call into the same command for the CLI.
+/** @import { Call } from '../base/api.js' */
 import { quote, split } from '../base/shell.js';
 
 export const emptyFields = () => ({
@@ -26,7 +27,10 @@ function exitCodeOf(word) {
   return Number(word);
 }
 
-/** callOf returns the call, or throws an error that names the invalid field. form has the input as JSON. */
+/**
+ * callOf returns the call, or throws an error that names the invalid field. form has the input as JSON.
+ * @returns {Call}
+ */
 export function callOf(task, fields, form) {
   const variables = unlessEmpty(split('Environment', fields.env).map(variableOf));
   return {

@@ -4,6 +4,7 @@
   import Section from '../base/Section.svelte';
 
   // Pools limit how many tasks that name them run concurrently.
+  /** @type {{capacity: import('./capacity.svelte.js').Capacity}} */
   let { capacity } = $props();
   const pools = $derived(capacity.pools.data ?? []);
 </script>

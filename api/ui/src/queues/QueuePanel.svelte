@@ -1,4 +1,5 @@
 <script>
+  /** @import { Queue } from '../base/api.js' */
   import Chart from '../base/Chart.svelte';
   import { client } from '../base/client.svelte.js';
   import { brief, many, rate, span } from '../base/format.js';
@@ -12,9 +13,10 @@
   import { queueActions, replay } from './actions.js';
 
   // One queue: its flow, its limit and its dead letters.
+  /** @type {{queue: Queue, flow: any, ondone: Function, onclose: Function}} */
   let { queue, flow, ondone, onclose } = $props();
 
-  const path = $derived(`queues/${encodeURIComponent(queue.name)}`);
+  const path = $derived(/** @type {const} */ (`queues/${encodeURIComponent(queue.name)}`));
   const dead = new Live((signal) => client.get(`${path}/dead`, { limit: 100 }, signal), { every: 10_000 });
   $effect(() => dead.start());
 

@@ -10,6 +10,7 @@
   import Spark from './Spark.svelte';
 
   // The queues with their backlog, and whether it shrinks.
+  /** @type {{capacity: import('./capacity.svelte.js').Capacity}} */
   let { capacity } = $props();
 
   const queues = $derived(capacity.queues.data);

@@ -6,6 +6,7 @@
   import State from '../base/State.svelte';
 
   // The servers of the cluster: who leads, who lags, and their disks.
+  /** @type {{capacity: import('./capacity.svelte.js').Capacity}} */
   let { capacity } = $props();
 
   const cluster = $derived(capacity.cluster.data);

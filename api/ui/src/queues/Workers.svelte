@@ -12,6 +12,7 @@
   import { workerActions } from './actions.js';
 
   // The workers, and those that were lost in the last day.
+  /** @type {{capacity: import('./capacity.svelte.js').Capacity}} */
   let { capacity } = $props();
 
   const workers = $derived(capacity.workers.data);

@@ -1,3 +1,4 @@
+/** @import { PathOf } from '../base/api.js' */
 import Drain from '@lucide/svelte/icons/log-out';
 import Pause from '@lucide/svelte/icons/pause';
 import Play from '@lucide/svelte/icons/play';
@@ -8,6 +9,7 @@ import { brief, count, many } from '../base/format.js';
 import { overview } from '../base/overview.svelte.js';
 import { toasts } from '../base/toasts.svelte.js';
 
+/** @returns {PathOf<'queues'>} */
 const path = (queue) => `queues/${encodeURIComponent(queue.name)}`;
 
 // Does something that can be undone, without a question.

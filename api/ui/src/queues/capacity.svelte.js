@@ -3,21 +3,19 @@ import { Live } from '../base/live.svelte.js';
 import { buckets, seconds } from '../base/stats.js';
 import { Trends } from './trend.js';
 
-const items = (path) => (signal) => client.all(path, signal);
-
 /** Capacity holds the queues, pools, workers and servers with what they have to do. */
 export class Capacity {
   queues = new Live(
     async (signal) => {
-      const queues = await items('queues')(signal);
+      const queues = await client.all('queues', signal);
       this.trends.note(queues, Date.now());
       return queues;
     },
     { every: 3000 },
   );
   trends = new Trends();
-  pools = new Live(items('pools'), { every: 5000 });
-  workers = new Live(items('workers'), { every: 3000 });
+  pools = new Live((signal) => client.all('pools', signal), { every: 5000 });
+  workers = new Live((signal) => client.all('workers', signal), { every: 3000 });
   cluster = new Live((signal) => client.get('cluster', {}, signal), { every: 3000 });
   #stats = new Live((signal) => client.get('stats', { since: '1h', step: '1m', by: 'queue' }, signal), { every: 5000 });
 

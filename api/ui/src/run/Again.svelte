@@ -1,4 +1,5 @@
 <script>
+  /** @import { Run } from '../base/api.js' */
   import { client } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
@@ -10,6 +11,7 @@
   // the whole run.
   let { ondone } = $props();
 
+  /** @type {Run} */
   let run = $state.raw();
   let node = $state('');
   let downstream = $state(true);

@@ -1,4 +1,5 @@
 <script>
+  /** @import { Run } from '../base/api.js' */
   import Pencil from '@lucide/svelte/icons/pencil';
   import { ABSENT, client, ifVersion } from '../base/client.svelte.js';
   import Copy from '../base/Copy.svelte';
@@ -13,6 +14,7 @@
 
   // Everything else that is known about a run: why it started, its parameters,
   // dates, note and result.
+  /** @type {{run: Run, ondone: Function}} */
   let { run, ondone } = $props();
 
   const NOTE = { properties: { note: { title: 'Note', type: 'string', format: 'textarea' } } };

@@ -1,13 +1,15 @@
 <script>
+  /** @import { Run } from '../base/api.js' */
   import { client } from '../base/client.svelte.js';
   import Downloads from '../base/Downloads.svelte';
   import { count } from '../base/format.js';
 
   // The files with which a workflow run was started, and those that its steps share.
+  /** @type {{run: Run}} */
   let { run } = $props();
 
   const SHOWN = 200;
-  const path = $derived(`runs/${encodeURIComponent(run.id)}`);
+  const path = $derived(/** @type {const} */ (`runs/${encodeURIComponent(run.id)}`));
   const finished = $derived(run.finished_at ?? run.unfinished_nodes);
   const list = $derived.by(() => {
     void finished; // load the list again when a step or the run ends

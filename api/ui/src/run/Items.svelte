@@ -1,9 +1,11 @@
 <script>
+  /** @import { MapItems } from '../base/api.js' */
   import { count, errorText } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
   import State from '../base/State.svelte';
 
   // The items of a map, failed ones first.
+  /** @type {{items: MapItems}} */
   let { items } = $props();
 
   const FIRST = 8;

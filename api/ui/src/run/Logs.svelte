@@ -1,4 +1,5 @@
 <script>
+  /** @import { Run } from '../base/api.js' */
   import { untrack } from 'svelte';
   import Download from '@lucide/svelte/icons/download';
   import { client } from '../base/client.svelte.js';
@@ -15,6 +16,7 @@
 
   // The logs and errors of a run, over the whole width. A search or a download
   // also reads those that are not shown.
+  /** @type {{run: Run}} */
   let { run } = $props();
 
   const PAGE = 50; // tasks

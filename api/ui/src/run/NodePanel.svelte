@@ -1,4 +1,5 @@
 <script>
+  /** @import { Run, RunNode } from '../base/api.js' */
   import Again from '@lucide/svelte/icons/rotate-cw';
   import Failed from '@lucide/svelte/icons/circle-x';
   import Skip from '@lucide/svelte/icons/circle-slash';
@@ -23,15 +24,17 @@
 
   // A step in one run of a workflow: why it failed or waits, its log, input,
   // result and attempts.
+  /** @type {{run: Run, name: string, onclose: Function, onagain: Function}} */
   let { run, name, onclose, onagain } = $props();
 
   // Number of links to steps and child runs.
   const SHOWN = 12;
   const EVERY = 2000; // milliseconds
 
+  /** @type {RunNode} */
   let node = $state.raw();
   let fault = $state('');
-  const path = $derived(`runs/${encodeURIComponent(run.id)}/tasks/${encodeURIComponent(name)}`);
+  const path = $derived(/** @type {const} */ (`runs/${encodeURIComponent(run.id)}/tasks/${encodeURIComponent(name)}`));
 
   let abort;
   const touch = paced(async () => {

@@ -1,3 +1,4 @@
+/** @import { PathOf } from '../base/api.js' */
 import { client } from '../base/client.svelte.js';
 import { ask } from '../base/confirm.svelte.js';
 import { brief, many } from '../base/format.js';
@@ -8,6 +9,7 @@ import { toasts } from '../base/toasts.svelte.js';
 // Number of nodes that a preview names.
 const NAMED = 12;
 
+/** @returns {PathOf<'runs'>} */
 const path = (run) => `runs/${encodeURIComponent(run.id)}`;
 
 /** named lists nodes for a preview. */

@@ -1,3 +1,4 @@
+/** @import { PathOf, Run, RunNode, RunTask } from '../base/api.js' */
 import { SvelteMap } from 'svelte/reactivity';
 import { client } from '../base/client.svelte.js';
 import { paced } from '../base/paced.js';
@@ -17,8 +18,9 @@ const EVERY = 2000; // milliseconds
 
 /** RunView holds a run with its tasks, and follows it until it has ended. */
 export class RunView {
+  /** @type {Run & {partial: boolean}} */
   run = $state.raw();
-  /** tasks lists the run's tasks with their names as node. */
+  /** @type {RunTask[]} tasks lists the run's tasks with their names as node. */
   tasks = $state.raw([]);
   /** bundles holds the items of maps by the name of their step: {count, failed}. */
   bundles = new SvelteMap();
@@ -60,6 +62,7 @@ export class RunView {
     if (signal.aborted) return;
     const asked = ++this.#asked;
     try {
+      /** @type {PathOf<'runs'>} */
       const path = `runs/${encodeURIComponent(this.#id)}`;
       const { tasks, ...run } = await client.exact(path, {}, signal);
       const [list, partial] = tasks
@@ -128,6 +131,7 @@ async function readEach(tasks, signal, read) {
 }
 
 // A map of workflows has runs instead of items. Their number is only final at its end, and before a retry.
+/** @param {RunNode} step */
 function bundle({ task_id: of, state, items, runs, earlier }) {
   return {
     of,

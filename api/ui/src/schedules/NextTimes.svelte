@@ -1,8 +1,10 @@
 <script>
+  /** @import { ScheduleDefinition } from '../base/api.js' */
   import { client } from '../base/client.svelte.js';
   import { times } from '../base/times.svelte.js';
 
   // The next five times of a schedule that is not saved yet.
+  /** @type {{name: string, definition: ScheduleDefinition, fault?: string}} */
   let { name, definition, fault = $bindable('') } = $props();
 
   // Delay in milliseconds after a change, before the server is asked.

@@ -1,4 +1,5 @@
 <script>
+  /** @import { Schedule } from '../base/api.js' */
   import Play from '@lucide/svelte/icons/play';
   import { client } from '../base/client.svelte.js';
   import { count, span } from '../base/format.js';
@@ -15,6 +16,7 @@
   import { scheduleActions, trigger } from './actions.js';
 
   // One schedule: its next times, its last runs, and what it starts.
+  /** @type {{schedule: Schedule, text: string, ondone: Function, onedit: Function, onclose: Function}} */
   let { schedule, text, ondone, onedit, onclose } = $props();
 
   const LAST = 500; // runs in which those of the schedule are searched

@@ -26,7 +26,7 @@
       const all = [];
       let cursor;
       for (let i = 0; i < PAGES && (cursor || !i); i++) {
-        const page = await client.get('runs', { since: '24h', top_level: true, limit: PAGE, cursor }, signal);
+        const page = await client.get('runs', { since: '24h', top_level: 'true', limit: PAGE, cursor }, signal);
         all.push(...page.items);
         cursor = page.next_cursor;
       }

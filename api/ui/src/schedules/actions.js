@@ -1,3 +1,4 @@
+/** @import { PathOf } from '../base/api.js' */
 import Pause from '@lucide/svelte/icons/pause';
 import Pencil from '@lucide/svelte/icons/pencil';
 import Play from '@lucide/svelte/icons/play';
@@ -9,6 +10,7 @@ import { overview } from '../base/overview.svelte.js';
 import { route } from '../base/route.svelte.js';
 import { toasts } from '../base/toasts.svelte.js';
 
+/** @returns {PathOf<'schedules'>} */
 const path = (s) => `schedules/${encodeURIComponent(s.name)}`;
 
 /** ownedBy returns the workflow whose definition contains the schedule, or undefined. */

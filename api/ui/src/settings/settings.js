@@ -10,7 +10,11 @@ export const NAME = String.raw`[A-Za-z0-9_][A-Za-z0-9_.:\-]*`;
 /** quoted returns a value of any type as an argument for a shell. */
 export const quoted = (value) => quote(typeof value === 'string' ? value : JSON.stringify(value));
 
-/** listOf follows a list of settings. */
+/**
+ * listOf follows a list of settings.
+ * @template {string} Path
+ * @param {Path} path
+ */
 export const listOf = (path) => new Live((signal) => client.all(path, signal), { every: 15_000 });
 
 const urlOf = (path, name) => `${path}/${encodeURIComponent(name)}`;

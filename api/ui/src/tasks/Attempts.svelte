@@ -1,9 +1,11 @@
 <script>
+  /** @import { Attempt } from '../base/api.js' */
   import { span } from '../base/format.js';
   import Time from '../base/Time.svelte';
 
   // The finished attempts of a task. A bar shows how long each one took.
   // succeeded is the number of the one with the result.
+  /** @type {{attempts: Attempt[], succeeded: number}} */
   let { attempts, succeeded } = $props();
 
   // Of the attempts before these, only failures are listed.

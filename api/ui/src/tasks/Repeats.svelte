@@ -1,8 +1,10 @@
 <script>
+  /** @import { Repeat } from '../base/api.js' */
   import { many } from '../base/format.js';
   import Time from '../base/Time.svelte';
 
   // The last lost attempts after which a task was queued again. count includes older ones.
+  /** @type {{repeats: Repeat[], count: number}} */
   let { repeats, count } = $props();
 
   const CAUSES = {

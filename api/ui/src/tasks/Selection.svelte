@@ -1,4 +1,5 @@
 <script>
+  /** @import { Task } from '../base/api.js' */
   import Retry from '@lucide/svelte/icons/rotate-cw';
   import Revoke from '@lucide/svelte/icons/ban';
   import { count } from '../base/format.js';
@@ -6,6 +7,7 @@
   import { dismiss, retryTasks, revokeTasks } from './actions.js';
 
   // The actions for the selected tasks.
+  /** @type {{tasks: Task[], onclear: () => void, ondone: Function}} */
   let { tasks, onclear, ondone } = $props();
 
   const failed = $derived(tasks.filter((t) => t.state === 'failure' && !retried(t)));

@@ -1,4 +1,5 @@
 <script>
+  /** @import { SensorWait, Task } from '../base/api.js' */
   import { onMount } from 'svelte';
   import { client } from '../base/client.svelte.js';
   import { brief as short, bytes, many, span } from '../base/format.js';
@@ -22,6 +23,7 @@
   // panel shows the other facts. It is empty for a task that does not exist yet,
   // because its step waits for others. sensor is that of the step, and children
   // follow the outcome.
+  /** @type {{id: string, task?: Task, brief?: boolean, sensor?: SensorWait, children?: import('svelte').Snippet}} */
   let { id, task = $bindable(), brief = false, sensor = undefined, children = undefined } = $props();
 
   let fault = $state('');

@@ -1,7 +1,9 @@
 <script>
+  /** @import { Task } from '../base/api.js' */
   import Downloads from '../base/Downloads.svelte';
 
   // The outputs and the stdout of a task, and the files of its call.
+  /** @type {{task: Task}} */
   let { task } = $props();
 
   const path = $derived(`tasks/${encodeURIComponent(task.id)}`);

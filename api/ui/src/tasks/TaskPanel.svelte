@@ -1,4 +1,5 @@
 <script>
+  /** @import { Task } from '../base/api.js' */
   import Dismiss from '@lucide/svelte/icons/check';
   import Retry from '@lucide/svelte/icons/rotate-cw';
   import Revoke from '@lucide/svelte/icons/ban';
@@ -16,6 +17,7 @@
   // One task beside the list.
   let { id, onclose } = $props();
 
+  /** @type {Task} */
   let task = $state.raw();
   let body = $state();
   let busy = $state(false);

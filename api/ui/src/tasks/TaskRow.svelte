@@ -1,4 +1,5 @@
 <script>
+  /** @import { Task } from '../base/api.js' */
   import Call from '../base/Call.svelte';
   import { callText, errorText, many, span } from '../base/format.js';
   import { route } from '../base/route.svelte.js';
@@ -9,6 +10,7 @@
   import { waitText } from './waits.js';
 
   // One task: its state, its name, and why it failed or waits.
+  /** @type {{task: Task, index: number, height: number, focused: boolean, selected: boolean, narrow: boolean, onopen: Function, onpick: Function}} */
   let { task, index, height, focused, selected, narrow, onopen, onpick } = $props();
 
   const reason = $derived.by(() => {

@@ -1,4 +1,5 @@
 <script>
+  /** @import { Module, Task } from '../base/api.js' */
   import { onMount } from 'svelte';
   import Answer from '../base/Answer.svelte';
   import { client } from '../base/client.svelte.js';
@@ -7,15 +8,18 @@
 
   // A deferred task: its signals, its code and its stack. The stack is read only
   // on request, because that needs a sandbox and is audited.
+  /** @type {{task: Task, onchange: Function}} */
   let { task, onchange } = $props();
 
+  /** @type {Module} */
   let own = $state.raw(); // version of the module
+  /** @type {Module} */
   let newest = $state.raw();
   let stack = $state.raw();
   let fault = $state('');
   let busy = $state(false);
 
-  const path = $derived(`tasks/${encodeURIComponent(task.id)}`);
+  const path = $derived(/** @type {const} */ (`tasks/${encodeURIComponent(task.id)}`));
   const signals = $derived(
     task.waits_for?.startsWith('signal ') ? [...new Set(task.waits_for.slice(7).split(', '))] : [],
   );

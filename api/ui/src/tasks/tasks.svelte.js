@@ -1,3 +1,4 @@
+/** @import { Task } from '../base/api.js' */
 import { client } from '../base/client.svelte.js';
 import { born } from '../base/format.js';
 import { paced } from '../base/paced.js';
@@ -14,7 +15,7 @@ const SEARCH_PAUSE = 15;
  * while you scroll. After changes, it reads the visible part again.
  */
 export class Tasks {
-  /** Rows, newest first. */
+  /** @type {Task[]} Rows, newest first. */
   rows = $state.raw([]);
   loading = $state(true);
   /** more is true if older tasks have not been read yet. */

@@ -1,4 +1,5 @@
 <script>
+  /** @import { Workflow } from '../base/api.js' */
   import { client } from '../base/client.svelte.js';
   import Copy from '../base/Copy.svelte';
   import { exactly } from '../base/exact.js';
@@ -11,12 +12,13 @@
   import { shortOf, yamlOf } from './yaml.js';
 
   // The definition in one of its versions, and what has changed between two.
+  /** @type {{workflow: Workflow}} */
   let { workflow } = $props();
 
   const versions = $derived((workflow.versions ?? [workflow.version]).toReversed());
   const version = $derived(Number(route.query.version) || workflow.version);
   const from = $derived(Number(route.query.from) || versions[versions.indexOf(version) + 1] || 0);
-  const path = $derived(`workflows/${encodeURIComponent(workflow.name)}`);
+  const path = $derived(/** @type {const} */ (`workflows/${encodeURIComponent(workflow.name)}`));
   const set = (change) => route.go('workflows', workflow.name, change, true);
 
   let shown = $state.raw();

@@ -1,6 +1,8 @@
 <script>
+  /** @import { Workflow, WorkflowSchedule } from '../base/api.js' */
   import Plus from '@lucide/svelte/icons/plus';
   import { client } from '../base/client.svelte.js';
+  import { timezoneOf } from '../base/cron.js';
   import { ask } from '../base/confirm.svelte.js';
   import Section from '../base/Section.svelte';
   import { toasts } from '../base/toasts.svelte.js';
@@ -12,6 +14,7 @@
 
   // The schedule of a workflow, which is a part of its definition, and the
   // backfills of the workflow.
+  /** @type {{workflow: Workflow, ondone: Function}} */
   let { workflow, ondone } = $props();
 
   const before = $derived(workflow.definition.schedule);
@@ -27,11 +30,15 @@
   let backfills = $state();
 
   const definition = $derived(definitionOf(texts));
-  const path = $derived(`workflows/${encodeURIComponent(workflow.name)}`);
+  const path = $derived(/** @type {const} */ (`workflows/${encodeURIComponent(workflow.name)}`));
   const timed = $derived(definition.cron || definition.every || texts.kind === 'other');
   const params = $derived(typeof before === 'object' ? before?.params : undefined);
 
-  // base is the version of the workflow to change. The request fails if there is a newer one.
+  /**
+   * base is the version of the workflow to change. The request fails if there is a newer one.
+   * @param {WorkflowSchedule} [schedule]
+   * @param {Pick<Workflow, 'version' | 'definition'>} [base]
+   */
   async function put(schedule, base = workflow) {
     const body = { ...base.definition, schedule };
     if (!schedule) delete body.schedule;
@@ -97,14 +104,14 @@
         Backfill past dates
       </button>{/snippet}
     <Backfills
-      timezone={workflow.definition.schedule?.timezone}
+      timezone={timezoneOf(workflow.definition.schedule)}
       bind:this={backfills}
       workflow={workflow.name}
       scheduled={Boolean(before)}
     />
   </Section>
 </div>
-<Backfill timezone={workflow.definition.schedule?.timezone} bind:this={backfill} ondone={() => backfills.touch()} />
+<Backfill timezone={timezoneOf(workflow.definition.schedule)} bind:this={backfill} ondone={() => backfills.touch()} />
 
 <style>
   .parts {

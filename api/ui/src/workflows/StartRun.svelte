@@ -1,5 +1,7 @@
 <script>
+  /** @import { Run } from '../base/api.js' */
   import { client } from '../base/client.svelte.js';
+  import { timezoneOf } from '../base/cron.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
   import FilePicker from '../base/FilePicker.svelte';
@@ -14,6 +16,7 @@
   // Starts a run of a workflow, with a form for its parameters. It can begin with
   // the parameters and dates of an earlier run.
   let name = $state('');
+  /** @type {Run & {params?: Record<string, unknown>}} */
   let old = $state.raw();
   let schema = $state.raw();
   let form = $state();
@@ -36,7 +39,7 @@
     try {
       const { definition } = await client.exact(`workflows/${encodeURIComponent(workflow)}`);
       schema = definition.params ?? {};
-      zone = definition.schedule?.timezone || 'UTC';
+      zone = timezoneOf(definition.schedule) || 'UTC';
     } catch (f) {
       fault = f.message;
     }

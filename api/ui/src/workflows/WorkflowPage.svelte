@@ -1,6 +1,7 @@
 <script>
   import Play from '@lucide/svelte/icons/play';
   import { client } from '../base/client.svelte.js';
+  import { timezoneOf } from '../base/cron.js';
   import { when } from '../base/format.js';
   import { Live } from '../base/live.svelte.js';
   import Menu from '../base/Menu.svelte';
@@ -123,7 +124,7 @@
   </Page>
 </div>
 <StartRun bind:this={start} />
-<Backfill timezone={definition?.schedule?.timezone} bind:this={backfill} ondone={runs.touch} />
+<Backfill timezone={timezoneOf(definition?.schedule)} bind:this={backfill} ondone={runs.touch} />
 
 <style>
   .view {

@@ -1,3 +1,4 @@
+/** @import { PathOf } from '../base/api.js' */
 import Calendar from '@lucide/svelte/icons/calendar-days';
 import Pause from '@lucide/svelte/icons/pause';
 import Play from '@lucide/svelte/icons/play';
@@ -8,6 +9,7 @@ import { ask } from '../base/confirm.svelte.js';
 import { route } from '../base/route.svelte.js';
 import { toasts } from '../base/toasts.svelte.js';
 
+/** @returns {PathOf<'workflows'>} */
 const path = (w) => `workflows/${encodeURIComponent(w.name)}`;
 
 async function steer(w, action, done) {

@@ -25,6 +25,7 @@ export function around(path = '') {
  * a map by name with {name, kind, task, group, after, before, rank}. The rank
  * is the number of nodes on the longest path to a node. The groups are a map
  * from paths to lists of names. Callbacks are omitted.
+ * @param {Pick<import('../base/api.js').Workflow, 'definition' | 'upstream'>} workflow
  */
 export function planOf({ definition, upstream = {} }) {
   const nodes = new Map();

@@ -88,7 +88,7 @@ export class Runs {
         const page = await client.get(
           'runs',
           // With modules, each run also lists its rejected approvals.
-          { workflow: this.workflow, modules: true, limit: Math.min(this.#want - items.length, 1000), cursor },
+          { workflow: this.workflow, modules: 'true', limit: Math.min(this.#want - items.length, 1000), cursor },
           signal,
         );
         items.push(...page.items);
