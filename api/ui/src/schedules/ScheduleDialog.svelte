@@ -1,4 +1,5 @@
 <script>
+  /** @import { PathOf, Schedule, ScheduleDefinition } from '../base/api.js' */
   import { ABSENT, client } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
@@ -13,120 +14,170 @@
   // Creates or changes a schedule: what it starts, and when.
   let { ondone } = $props();
 
+  /**
+   * Target is a task or a workflow that a schedule can start. Its id is "task NAME" or "workflow NAME".
+   * @typedef {{id: string, kind: 'task' | 'workflow', name: string, schema?: Record<string, unknown>}} Target
+   */
+
   let open = $state(false);
-  let old = $state.raw();
+  /** @type {Schedule} the schedule that is being edited, or undefined for a new one */
+  let existing = $state.raw();
   let name = $state('');
-  let what = $state(''); // "task NAME" or "workflow NAME"
-  let targets = $state.raw([]); // {id, kind, name, schema}
-  let texts = $state(textsOf());
+  /** @type {Target[]} */
+  let targets = $state.raw([]);
+  let targetId = $state('');
+  let texts = $state(textsOf()); // the fields that say when it is due
   let form = $state();
-  let input = $state.raw(); // value of the form for the preview
+  /** @type {Target['schema']} */
+  let schema = $state.raw();
+  let input = $state.raw(); // the last valid value of the form
+  let isInputEdited = $state(false);
   let fault = $state('');
-  let preview = $state('');
+  let previewFault = $state('');
   let busy = $state(false);
 
-  const target = $derived(targets.find((t) => t.id === what));
-  // A canvas has no form. It stays as it is.
-  const canvas = $derived(old?.definition.canvas);
+  const target = $derived(targets.find((t) => t.id === targetId));
+  const isSameTarget = $derived(target && existing?.definition[target.kind] === target.name);
 
-  // The call is unchanged until the user edits it. The form can't edit positional arguments.
-  let changed = $state(false);
-  const same = $derived(target && old?.definition[target.kind] === target.name);
-  const args = $derived(same && old.definition.args?.length > 0);
-  const kept = $derived(canvas || args || (same && !changed));
-  // The member of the definition that holds the form's value.
-  const member = $derived(target?.kind === 'workflow' ? 'params' : same && old.definition.kwargs ? 'kwargs' : 'input');
+  // Saving must not change what the user has not edited. So the stored call is kept until the user edits the input
+  // or chooses another target. The form can't edit a canvas or positional arguments.
+  const canvas = $derived(existing?.definition.canvas);
+  const hasPositionalArgs = $derived(isSameTarget && existing.definition.args?.length > 0);
+  const keepsCall = $derived(canvas || hasPositionalArgs || (isSameTarget && !isInputEdited));
 
+  // The field of the definition that holds the form's value.
+  const inputField = $derived.by(() => {
+    if (target?.kind === 'workflow') return 'params';
+    return isSameTarget && existing.definition.kwargs ? 'kwargs' : 'input';
+  });
+
+  /**
+   * ask opens the dialog for a schedule, or for a new one.
+   * @param {Schedule} [schedule]
+   */
   export async function ask(schedule) {
-    const d = schedule?.definition;
-    old = schedule;
+    existing = schedule;
     name = schedule?.name ?? '';
-    texts = textsOf(d ?? { cron: '0 2 * * *' });
-    [fault, input, changed, open] = ['', undefined, false, true];
-    what = d?.workflow ? `workflow ${d.workflow}` : d?.task ? `task ${d.task}` : '';
-    const [modules, workflows] = await Promise.all(
-      ['modules', 'workflows'].map((path) => client.all(path).catch(() => [])),
-    );
-    const tasks = tasksOf(modules).map(({ name, task }) => ({ kind: 'task', name, schema: task.params }));
-    targets = [...workflows.map((w) => ({ kind: 'workflow', name: w.name })), ...tasks].map((t) => ({
-      ...t,
-      id: `${t.kind} ${t.name}`,
-    }));
-    if (what && !targets.some((t) => t.id === what))
-      targets = [...targets, { id: what, kind: what.split(' ')[0], name: what.slice(what.indexOf(' ') + 1) }];
+    texts = textsOf(schedule?.definition ?? { cron: '0 2 * * *' });
+    targetId = targetIdOf(schedule?.definition);
+    fault = '';
+    resetInput();
+    open = true;
+    await loadTargets();
   }
 
-  // The parameters of a workflow are only in its whole definition.
-  let schema = $state.raw();
+  /** @param {ScheduleDefinition} [stored] */
+  function targetIdOf(stored) {
+    if (stored?.workflow) return `workflow ${stored.workflow}`;
+    if (stored?.task) return `task ${stored.task}`;
+    return '';
+  }
+
+  /** @returns {Target} */
+  const newTarget = (kind, name, schema) => ({ id: `${kind} ${name}`, kind, name, schema });
+
+  async function loadTargets() {
+    const [modules, workflows] = await Promise.all([
+      client.all('modules').catch(() => []),
+      client.all('workflows').catch(() => []),
+    ]);
+    const found = [
+      ...workflows.map((workflow) => newTarget('workflow', workflow.name)),
+      ...tasksOf(modules).map(({ name, task }) => newTarget('task', name, task.params)),
+    ];
+    // The selected target stays available even if the lists lack it.
+    if (targetId && !found.some((t) => t.id === targetId)) {
+      const space = targetId.indexOf(' ');
+      found.push(newTarget(targetId.slice(0, space), targetId.slice(space + 1)));
+    }
+    targets = found;
+  }
+
+  // The list of workflows lacks their parameters, so these are loaded when one is chosen.
   $effect(() => {
     schema = target?.schema;
     if (target?.kind !== 'workflow') return;
-    const of = target.id;
+    const requestedId = target.id;
     client.exact(`workflows/${encodeURIComponent(target.name)}`).then(
-      (w) => of === what && (schema = w.definition.params ?? {}),
-      () => {},
+      (workflow) => {
+        if (requestedId === targetId) schema = workflow.definition.params ?? {};
+      },
+      () => {}, // the dialog then has no form for parameters
     );
   });
 
   // A parameter that the schedule leaves out keeps following its default.
   const initial = $derived.by(() => {
-    if (!same) return undefined;
-    const stored = old.definition[member];
+    if (!isSameTarget) return undefined;
+    const stored = existing.definition[inputField];
     return stored === undefined && schema?.properties ? {} : stored;
   });
 
-  function read() {
-    input = form?.value();
-    changed = input !== initial;
+  function resetInput() {
+    input = undefined;
+    isInputEdited = false;
   }
 
-  function typed() {
+  /** readInput throws if the form is not valid. */
+  function readInput() {
+    input = form?.value();
+    isInputEdited = input !== initial;
+  }
+
+  function readInputIfValid() {
     try {
-      read();
+      readInput();
     } catch {
       // The user is still typing.
     }
   }
 
+  /** @type {ScheduleDefinition} */
   const definition = $derived.by(() => {
     const clock = definitionOf(texts);
-    if (kept) return { ...clock, ...callOf(old.definition) };
+    if (keepsCall) return { ...clock, ...callOf(existing.definition) };
     if (!target) return clock;
-    return { ...clock, [target.kind]: target.name, ...(input !== undefined && { [member]: input }) };
+    const call = { [target.kind]: target.name };
+    if (input !== undefined) call[inputField] = input;
+    return { ...clock, ...call };
   });
-  const ready = $derived((target || canvas) && (texts.kind === 'other' || definition.cron || definition.every));
-  const command = $derived(
-    target?.kind === 'task' && !old
-      ? `windrow schedule set ${name || 'NAME'} ${target.name} ${flagsOf(definition)}${input === undefined ? '' : ` --input ${quote(JSON.stringify(input))}`}`
-      : `windrow schedule set ${name || 'NAME'} --definition ${quote(JSON.stringify(definition))}`,
-  );
+  const hasTimes = $derived(texts.kind === 'other' || definition.cron || definition.every);
+  const ready = $derived((target || canvas) && hasTimes);
+
+  const command = $derived.by(() => {
+    const start = `windrow schedule set ${name || 'NAME'}`;
+    if (existing || target?.kind !== 'task') return `${start} --definition ${quote(JSON.stringify(definition))}`;
+    const inputFlag = input === undefined ? '' : ` --input ${quote(JSON.stringify(input))}`;
+    return `${start} ${target.name} ${flagsOf(definition)}${inputFlag}`;
+  });
 
   async function save(event) {
     event.preventDefault();
     busy = true;
     fault = '';
     try {
-      if (form) read();
+      if (form) readInput();
+      /** @type {PathOf<'schedules'>} */
       const path = `schedules/${encodeURIComponent(name)}`;
-      const before = old?.definition;
-      const saved = await client.put(path, definition, old ? old.version : ABSENT);
+      const before = existing?.definition;
+      const saved = await client.put(path, definition, existing ? existing.version : ABSENT);
       const undo = async () => {
         await (before ? client.put(path, before, saved.version) : client.remove(path, saved.version));
         ondone();
       };
-      toasts.show(old ? `Saved ${name}` : `Created ${name}`, { undo });
+      toasts.show(existing ? `Saved ${name}` : `Created ${name}`, { undo });
       open = false;
       ondone();
-    } catch (f) {
-      fault = f.message;
+    } catch (error) {
+      fault = error.message;
     }
     busy = false;
   }
 </script>
 
-<Dialog {open} wide title={old ? `Edit ${old.name}` : 'New schedule'} onclose={() => (open = false)}>
+<Dialog {open} wide title={existing ? `Edit ${existing.name}` : 'New schedule'} onclose={() => (open = false)}>
   <form class="dialog-form" onsubmit={save}>
-    {#if !old}<label class="captioned">
+    {#if !existing}<label class="captioned">
         Name<input
           bind:value={name}
           required
@@ -139,7 +190,7 @@
     {#if !canvas}
       <label class="captioned">
         Starts
-        <select bind:value={what} onchange={() => ([input, changed] = [undefined, false])} required>
+        <select bind:value={targetId} onchange={resetInput} required>
           <option value="" disabled>Choose a workflow or a task</option>
           {#each [['workflow', 'Workflows'], ['task', 'Tasks']] as [kind, title] (kind)}
             {#if targets.some((t) => t.kind === kind)}<optgroup label={title}>
@@ -148,24 +199,24 @@
           {/each}
         </select>
       </label>
-      {#if args}
+      {#if hasPositionalArgs}
         <p class="soft">Positional arguments can't be edited here, and will be kept.</p>
       {:else if target && (target.kind === 'task' || schema?.properties)}
-        <fieldset oninput={typed} onchange={typed}>
+        <fieldset oninput={readInputIfValid} onchange={readInputIfValid}>
           <legend>{target.kind === 'task' ? 'Input' : 'Parameters'}</legend>
-          {#key `${what} ${Boolean(schema)}`}<Form bind:this={form} {schema} {initial} label="Input" />{/key}
+          {#key `${targetId} ${Boolean(schema)}`}<Form bind:this={form} {schema} {initial} label="Input" />{/key}
         </fieldset>
       {/if}
     {/if}
     <div class="times">
       <ClockForm bind:texts />
-      {#if ready}<NextTimes {name} {definition} bind:fault={preview} />{/if}
+      {#if ready}<NextTimes {name} {definition} bind:fault={previewFault} />{/if}
     </div>
     {#if fault}<p class="fault" role="alert">{fault}</p>{/if}
     <Command text={command} />
     <div class="buttons">
       <button type="button" onclick={() => (open = false)}>Cancel</button>
-      <button class="main" disabled={busy || !ready || Boolean(preview)}>{old ? 'Save' : 'Create'}</button>
+      <button class="main" disabled={busy || !ready || Boolean(previewFault)}>{existing ? 'Save' : 'Create'}</button>
     </div>
   </form>
 </Dialog>

@@ -1,4 +1,5 @@
 <script>
+  /** @import { BackfillStart, ResponseOf } from '../base/api.js' */
   import { client } from '../base/client.svelte.js';
   import Command from '../base/Command.svelte';
   import Dialog from '../base/Dialog.svelte';
@@ -10,13 +11,15 @@
   let { timezone, ondone } = $props();
 
   const DAY = 86_400_000;
-  const SHOWN = 60; // dates in the preview
+  const MAX_SHOWN = 60; // dates in the preview
 
-  let name = $state('');
+  let name = $state(''); // of the workflow; empty while the dialog is closed
   let from = $state('');
   let to = $state('');
+  /** @type {BackfillStart['reprocess']} */
   let reprocess = $state('none');
-  let parallel = $state(3);
+  let maxActiveRuns = $state(3);
+  /** @type {ResponseOf<'POST', typeof path>} */
   let preview = $state.raw();
   let fault = $state('');
   let busy = $state(false);
@@ -24,51 +27,78 @@
   const zone = $derived(inZone(timezone));
   const daysAgo = (n) => new Date(Date.parse(zone.iso(Date.now())) - n * DAY).toISOString().slice(0, 10);
 
+  /** ask opens the dialog. first and last are dates such as 2027-01-31. */
   export function ask(workflow, first = daysAgo(7), last = daysAgo(1)) {
-    [name, from, to, reprocess, preview, fault] = [workflow, first, last, 'none', undefined, ''];
+    name = workflow;
+    from = first;
+    to = last;
+    reprocess = 'none';
+    preview = undefined;
+    fault = '';
   }
 
   // A date without a time means the whole day in the schedule's time zone.
-  const body = $derived({ start: from, end: to, reprocess, max_active_runs: parallel });
-  const path = $derived(`workflows/${encodeURIComponent(name)}/backfill`);
+  const body = $derived({ start: from, end: to, reprocess, max_active_runs: maxActiveRuns });
+  const path = $derived(/** @type {const} */ (`workflows/${encodeURIComponent(name)}/backfill`));
   const command = $derived(
     [
       'windrow backfill create',
       name,
       `--from ${from} --to ${to}`,
       reprocess !== 'none' && `--reprocess ${reprocess}`,
-      `--max-active-runs ${parallel}`,
+      `--max-active-runs ${maxActiveRuns}`,
     ]
       .filter(Boolean)
       .join(' '),
   );
 
-  let last = 0;
-  $effect(() => {
-    if (!name || !from || !to || !parallel) return;
-    const mine = ++last;
+  // Each change of the form requests a new preview. Responses can arrive out of order, so only the latest request counts.
+  let latestRequest = 0;
+
+  async function loadPreview() {
+    const request = ++latestRequest;
     preview = undefined;
-    client.post(path, { ...body, dry_run: true }).then(
-      (got) => mine === last && ([preview, fault] = [got, '']),
-      (f) => mine === last && ([preview, fault] = [undefined, f.message]),
-    );
+    try {
+      const response = await client.post(path, { ...body, dry_run: true });
+      if (request !== latestRequest) return;
+      preview = response;
+      fault = '';
+    } catch (error) {
+      if (request !== latestRequest) return;
+      fault = error.message;
+    }
+  }
+
+  $effect(() => {
+    const isComplete = name && from && to && maxActiveRuns;
+    if (isComplete) loadPreview();
   });
 
   const dates = $derived(preview?.logical_dates ?? []); // at most 1,000
   const total = $derived(preview ? preview.ticks - preview.skipped : 0);
+
+  const datesText = $derived.by(() => {
+    if (!dates.length) return '';
+    const shown = dates.slice(0, MAX_SHOWN).map((at) => `${zone.day(at)}, ${zone.clock(at)}`);
+    const ellipsis = dates.length > MAX_SHOWN ? ' …' : '';
+    return `${shown.join(' · ')}${ellipsis} (${zone.name})`;
+  });
+
+  async function cancel(id) {
+    await client.post(`backfills/${encodeURIComponent(id)}/cancel`, {});
+    ondone();
+  }
 
   async function start(event) {
     event.preventDefault();
     busy = true;
     try {
       const { id } = await client.post(path, body);
-      toasts.show(`Backfilling ${many(total, 'date')}`, {
-        undo: async () => (await client.post(`backfills/${encodeURIComponent(id)}/cancel`, {}), ondone()),
-      });
+      toasts.show(`Backfilling ${many(total, 'date')}`, { undo: () => cancel(id) });
       name = '';
       ondone();
-    } catch (f) {
-      fault = f.message;
+    } catch (error) {
+      fault = error.message;
     }
     busy = false;
   }
@@ -94,7 +124,7 @@
       </select>
     </label>
     <label class="captioned">
-      Concurrent runs<input type="number" min="1" max="1000" bind:value={parallel} required />
+      Concurrent runs<input type="number" min="1" max="1000" bind:value={maxActiveRuns} required />
     </label>
     <div class="preview" role="status">
       {#if preview}
@@ -103,12 +133,7 @@
               , {many(preview.skipped, 'date')} skipped
             </span>{/if}
         </p>
-        <p class="soft small">
-          {dates
-            .slice(0, SHOWN)
-            .map((at) => `${zone.day(at)}, ${zone.clock(at)}`)
-            .join(' · ')}{dates.length > SHOWN ? ' …' : ''}{dates.length ? ` (${zone.name})` : ''}
-        </p>
+        <p class="soft small">{datesText}</p>
       {:else if !fault}
         <p class="soft">Loading …</p>
       {/if}
