@@ -236,9 +236,9 @@ lint-python: ## check the style and the types of Python code (needs pip)
 	"$(PYTOOLS)/ruff" format --check --quiet; \
 	cd sdk/python && "$(PYTOOLS)/mypy" --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
 
-# make generate writes the two files that are left out.
-PRETTIER := api/ui/node_modules/.bin/prettier --print-width 120 --log-level warn '{sdk/javascript/tasks,runtime/language/javascript/platform,test/nodejs}/**/*.{js,ts}' \
-	'!**/{declared.js,options.d.ts}'
+# The web UI has its own settings. Tests refer to the lines of their data, and make generate writes the last three files.
+PRETTIER := api/ui/node_modules/.bin/prettier --print-width 120 --log-level warn '{examples,packaging,runtime,sdk,test}/**/*.{js,jsx,mjs,ts}' \
+	'!{runtime,test/chaos}/**/testdata/**' '!**/{api.ts,declared.js,options.d.ts}'
 
 .PHONY: lint-js
 lint-js: ## check the format and the types of the web UI and the JavaScript SDK

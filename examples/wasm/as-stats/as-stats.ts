@@ -36,7 +36,7 @@ function slurp(): string {
 function parse(s: string): StaticArray<f64> {
   const found: f64[] = [];
   let i = space(s, 0);
-  if (i == s.length || s.charCodeAt(i) != 0x5b /* [ */) fail('give a list of numbers as input, such as [1, 2.5]');
+  if (i == s.length || s.charCodeAt(i) != 0x5b /* [ */) fail("give a list of numbers as input, such as [1, 2.5]");
   i = space(s, i + 1);
   while (i < s.length && s.charCodeAt(i) != 0x5d /* ] */) {
     const start = i;
@@ -71,14 +71,23 @@ function statistics(values: StaticArray<f64>): string {
   for (let i = 0; i < count; i++) values[i] = (values[i] - mean) * (values[i] - mean);
   const variance = sum(values) / f64(count);
   return (
-    '{"count":' + count.toString() +
-    ',"min":' + number(sorted[0]) +
-    ',"max":' + number(sorted[count - 1]) +
-    ',"mean":' + number(mean) +
-    ',"median":' + number(quantile(sorted, 0.5)) +
-    ',"p90":' + number(quantile(sorted, 0.9)) +
-    ',"p99":' + number(quantile(sorted, 0.99)) +
-    ',"stddev":' + number(Math.sqrt(variance)) + "}"
+    '{"count":' +
+    count.toString() +
+    ',"min":' +
+    number(sorted[0]) +
+    ',"max":' +
+    number(sorted[count - 1]) +
+    ',"mean":' +
+    number(mean) +
+    ',"median":' +
+    number(quantile(sorted, 0.5)) +
+    ',"p90":' +
+    number(quantile(sorted, 0.9)) +
+    ',"p99":' +
+    number(quantile(sorted, 0.99)) +
+    ',"stddev":' +
+    number(Math.sqrt(variance)) +
+    "}"
   );
 }
 

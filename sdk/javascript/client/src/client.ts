@@ -43,14 +43,23 @@ export class Client {
     endpoint: E,
     ...[parameters]: {} extends Parameters<E> ? [Parameters<E>?] : [Parameters<E>]
   ): Promise<api.Endpoints[E]["response"]> {
-    const { path = {}, query, body, signal } = (parameters ?? {}) as {
+    const {
+      path = {},
+      query,
+      body,
+      signal,
+    } = (parameters ?? {}) as {
       path?: Record<string, string>;
       query?: Record<string, unknown>;
       body?: unknown;
       signal?: AbortSignal;
     };
     const [method, template] = endpoint.split(" ") as [string, string];
-    const request: Request = { method, path: template.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(path[name]!)), signal };
+    const request: Request = {
+      method,
+      path: template.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(path[name]!)),
+      signal,
+    };
     if (query) request.query = query;
     if (method === "POST" || body !== undefined) request.body = JSON.stringify(body ?? {});
     return this.#connection.json(request);
@@ -81,9 +90,16 @@ export class Client {
     for (let n = 0; ids.length < calls.length; n++) {
       const lines = calls.slice(ids.length, ids.length + maxBatch).map((call) => `${JSON.stringify(call)}\n`);
       const key = options.idempotencyKey && n > 0 ? `${options.idempotencyKey}-${n}` : options.idempotencyKey;
-      const request = { method: "POST", path: "/v1/tasks/batch", body: lines.join(""), contentType: "application/x-ndjson" };
+      const request = {
+        method: "POST",
+        path: "/v1/tasks/batch",
+        body: lines.join(""),
+        contentType: "application/x-ndjson",
+      };
       try {
-        ids.push(...(await this.#connection.json<api.Batch>({ ...request, key, extraTime: step, signal: options.signal })).ids);
+        ids.push(
+          ...(await this.#connection.json<api.Batch>({ ...request, key, extraTime: step, signal: options.signal })).ids,
+        );
       } catch (error) {
         if (error instanceof APIError && error.line) error.line += ids.length;
         throw n > 0 ? new BatchError(ids, error) : error;
@@ -110,7 +126,14 @@ export class Client {
 
   #submit<T>(path: string, body: object, options: SubmitOptions = {}, wait = 0): Promise<T> {
     const key = options.idempotencyKey ?? (body as { idempotency_key?: string }).idempotency_key;
-    return this.#connection.json({ method: "POST", path, body: JSON.stringify(body), key, wait, signal: options.signal });
+    return this.#connection.json({
+      method: "POST",
+      path,
+      body: JSON.stringify(body),
+      key,
+      wait,
+      signal: options.signal,
+    });
   }
 
   /** Returns the current state of a task. */
@@ -169,14 +192,28 @@ export class Client {
   }
 
   /** Lists tasks, newest first, but steps with their run. */
-  tasks({ states, labels, since, until, ...filter }: TaskFilter = {}, options?: Abortable): AsyncGenerator<api.Task, void, undefined> {
+  tasks(
+    { states, labels, since, until, ...filter }: TaskFilter = {},
+    options?: Abortable,
+  ): AsyncGenerator<api.Task, void, undefined> {
     const label = Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`);
-    return this.#list("/v1/tasks", { ...filter, state: states?.join(), label, since: time(since), until: time(until) }, options);
+    return this.#list(
+      "/v1/tasks",
+      { ...filter, state: states?.join(), label, since: time(since), until: time(until) },
+      options,
+    );
   }
 
   /** Lists runs, newest first. */
-  runs({ states, since, until, ...filter }: RunFilter = {}, options?: Abortable): AsyncGenerator<api.Run, void, undefined> {
-    return this.#list("/v1/runs", { ...filter, state: states?.join(), since: time(since), until: time(until) }, options);
+  runs(
+    { states, since, until, ...filter }: RunFilter = {},
+    options?: Abortable,
+  ): AsyncGenerator<api.Run, void, undefined> {
+    return this.#list(
+      "/v1/runs",
+      { ...filter, state: states?.join(), since: time(since), until: time(until) },
+      options,
+    );
   }
 
   /** Lists the tasks of a run, in the order of its canvas. */
@@ -184,8 +221,12 @@ export class Client {
     return this.#list(`/v1/runs/${encodeURIComponent(id)}/tasks`, {}, options);
   }
 
-  async *#list<T>(path: string, query: Record<string, unknown>, options: Abortable = {}): AsyncGenerator<T, void, undefined> {
-    for (let cursor: string | undefined; ; ) {
+  async *#list<T>(
+    path: string,
+    query: Record<string, unknown>,
+    options: Abortable = {},
+  ): AsyncGenerator<T, void, undefined> {
+    for (let cursor: string | undefined; ;) {
       const request = { method: "GET", path, query: { ...query, cursor }, signal: options.signal };
       const page = await this.#connection.json<{ items: T[]; next_cursor?: string }>(request);
       yield* page.items; // a page can be empty although more follow
@@ -195,7 +236,10 @@ export class Client {
   }
 
   /** Revokes a waiting task. With `terminate`, it also stops a running one. */
-  revoke(id: string, { terminate = false, ...options }: Abortable & { terminate?: boolean } = {}): Promise<api.Submitted> {
+  revoke(
+    id: string,
+    { terminate = false, ...options }: Abortable & { terminate?: boolean } = {},
+  ): Promise<api.Submitted> {
     return this.request("POST /v1/tasks/{id}/revoke", { path: { id }, body: { terminate }, ...options });
   }
 
@@ -206,7 +250,7 @@ export class Client {
 
   /** Revokes all tasks that match, and returns their number. With a limit, it sends a single request, otherwise as many as needed. */
   async revokeAll(which: api.RevokeMany, options?: Abortable): Promise<number> {
-    for (let sum = 0; ; ) {
+    for (let sum = 0; ;) {
       const { revoked, more } = await this.request("POST /v1/tasks/revoke", { body: which, ...options });
       sum += revoked;
       if (!more || which.limit || revoked === 0) return sum;
@@ -278,24 +322,47 @@ export class Client {
     return this.#answer(id, node, user, fields, options, false);
   }
 
-  #answer(id: string, node: string, user: string, answer: unknown, { signal }: Abortable, approved?: boolean): Promise<api.Started> {
+  #answer(
+    id: string,
+    node: string,
+    user: string,
+    answer: unknown,
+    { signal }: Abortable,
+    approved?: boolean,
+  ): Promise<api.Started> {
     const path = `/v1/runs/${encodeURIComponent(id)}/tasks/${encodeURIComponent(node)}/answer`;
-    return this.#connection.json({ method: "POST", path, query: { approved }, body: JSON.stringify(answer), user, signal });
+    return this.#connection.json({
+      method: "POST",
+      path,
+      query: { approved },
+      body: JSON.stringify(answer),
+      user,
+      signal,
+    });
   }
 
   /** Returns the log of a task as text. With `attempt`, it returns only that of one attempt. */
   async logs(id: string, { attempt, signal }: Abortable & { attempt?: number } = {}): Promise<string> {
     const path = `/v1/tasks/${encodeURIComponent(id)}/logs`;
-    return (await this.#connection.send({ method: "GET", path, query: { attempt }, accept: "text/plain", signal })).text;
+    return (await this.#connection.send({ method: "GET", path, query: { attempt }, accept: "text/plain", signal }))
+      .text;
   }
 
   /**
    * Streams the log and progress of a task from the beginning, until the task has ended. The last update has the type "end".
    * The stream survives the loss of a server.
    */
-  async *follow(id: string, { attempt, signal }: Abortable & { attempt?: number } = {}): AsyncGenerator<TaskUpdate, void, undefined> {
+  async *follow(
+    id: string,
+    { attempt, signal }: Abortable & { attempt?: number } = {},
+  ): AsyncGenerator<TaskUpdate, void, undefined> {
     const path = `/v1/tasks/${encodeURIComponent(id)}/logs`;
-    for await (const { type, data } of messages(this.#connection, { method: "GET", path, query: { follow: true, attempt }, signal })) {
+    for await (const { type, data } of messages(this.#connection, {
+      method: "GET",
+      path,
+      query: { follow: true, attempt },
+      signal,
+    })) {
       if (type !== "log" && type !== "progress" && type !== "end") continue;
       yield { ...(JSON.parse(data || "{}") as api.TaskUpdate), type };
       if (type === "end") return;
@@ -306,7 +373,11 @@ export class Client {
    * Streams what the cluster commits. After a broken connection, the stream continues with the next event, if necessary from
    * another server. An event of the type "reset" marks a gap: the servers no longer have the events after the last one.
    */
-  async *events({ types, after, signal, ...filter }: EventFilter & Abortable = {}): AsyncGenerator<api.Event, void, undefined> {
+  async *events({ types, after, signal, ...filter }: EventFilter & Abortable = {}): AsyncGenerator<
+    api.Event,
+    void,
+    undefined
+  > {
     const request = { method: "GET", path: "/v1/events", query: { ...filter, type: types?.join() }, signal };
     for await (const { id, type, data } of messages(this.#connection, request, after)) {
       yield type === "reset" ? ({ id, type } as api.Event) : (JSON.parse(data) as api.Event);

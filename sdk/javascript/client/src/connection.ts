@@ -73,7 +73,9 @@ export class Connection {
       let hopeless = 0;
       for (const _ of this.servers) {
         const current = this.#current;
-        const answer = await this.#attempt(request, headers, this.servers[current]!).catch((error: unknown) => ({ error }));
+        const answer = await this.#attempt(request, headers, this.servers[current]!).catch((error: unknown) => ({
+          error,
+        }));
         if ("error" in answer) {
           request.signal?.throwIfAborted();
           last = answer.error;
@@ -120,7 +122,8 @@ export class Connection {
   async #attempt(request: Request, headers: Headers, server: string): Promise<Answer> {
     const query = new URLSearchParams();
     for (const [name, value] of Object.entries(request.query ?? {})) {
-      for (const one of Array.isArray(value) ? value : [value]) if (one !== undefined && one !== "") query.append(name, String(one));
+      for (const one of Array.isArray(value) ? value : [value])
+        if (one !== undefined && one !== "") query.append(name, String(one));
     }
     if (request.wait) query.set("wait", `${request.wait}s`);
     if (request.method === "GET" && this.index) query.set("min_index", String(this.index));
@@ -128,7 +131,12 @@ export class Connection {
     const limit = new Limit(attemptTime + ((request.wait ?? 0) + (request.extraTime ?? 0)) * 1000, request.signal);
     const send = this.#options.fetch ?? fetch;
     try {
-      const response = await send(url, { method: request.method, headers, body: request.body ?? null, signal: limit.signal });
+      const response = await send(url, {
+        method: request.method,
+        headers,
+        body: request.body ?? null,
+        signal: limit.signal,
+      });
       this.index = Math.max(this.index, Number(response.headers.get("X-Windrow-Index")) || 0);
       if (request.stream && response.ok) return { response, text: "", limit };
       const text = await response.text();
@@ -168,7 +176,10 @@ export class Limit {
 
   restart(milliseconds: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#controller.abort(new Error("the server took too long to respond")), milliseconds);
+    this.#timer = setTimeout(
+      () => this.#controller.abort(new Error("the server took too long to respond")),
+      milliseconds,
+    );
   }
 
   clear(): void {
@@ -222,7 +233,8 @@ function utf8(text: string): string {
 function address(server: string, base: string | undefined): string {
   const text = server.trim();
   const url = new URL(/^(https?:\/\/|\/)/.test(text) ? text : `http://${text}`, base);
-  if (url.search || url.hash || url.username) throw new TypeError(`server address ${server}: use http://HOST:PORT or https://HOST:PORT`);
+  if (url.search || url.hash || url.username)
+    throw new TypeError(`server address ${server}: use http://HOST:PORT or https://HOST:PORT`);
   return url.href.replace(/\/+$/, "");
 }
 
@@ -231,7 +243,10 @@ function refusal({ response, text }: Answer): APIError {
     return new APIError(response.status, JSON.parse(text) as Problem);
   } catch {
     const [line = ""] = text.trim().split("\n"); // a proxy has answered
-    return new APIError(response.status, line ? { detail: `the response is not from Windrow: ${line.slice(0, 200)}` } : {});
+    return new APIError(
+      response.status,
+      line ? { detail: `the response is not from Windrow: ${line.slice(0, 200)}` } : {},
+    );
   }
 }
 
@@ -243,7 +258,10 @@ function codeOf(error: unknown): string {
 
 /** Reports whether a failed request has certainly not reached a server. */
 function notSent(error: unknown): boolean {
-  return /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/.test(codeOf(error)) || isHopeless(error);
+  return (
+    /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/.test(codeOf(error)) ||
+    isHopeless(error)
+  );
 }
 
 /** Reports whether a repeat cannot help, because the address or the certificate is wrong. */

@@ -106,5 +106,7 @@ function reason({ error }: Task | Run): string {
 /** Returns the text of an error. fetch hides the reason of its errors in their cause. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error instanceof TypeError && error.cause instanceof Error ? describe(error.cause) : error.message || error.name;
+  return error instanceof TypeError && error.cause instanceof Error
+    ? describe(error.cause)
+    : error.message || error.name;
 }

@@ -15,13 +15,22 @@ const silence = 45_000;
  * Yields the messages of an event stream. After a broken connection, it continues with the next message, if necessary from
  * another server.
  */
-export async function* messages(connection: Connection, request: Request, after = ""): AsyncGenerator<Message, void, undefined> {
+export async function* messages(
+  connection: Connection,
+  request: Request,
+  after = "",
+): AsyncGenerator<Message, void, undefined> {
   let hasBegun = false;
   for (let round = 0; ; round++) {
     const before = after;
     let answer: Answer;
     try {
-      answer = await connection.send({ ...request, query: { ...request.query, after }, accept: "text/event-stream", stream: true });
+      answer = await connection.send({
+        ...request,
+        query: { ...request.query, after },
+        accept: "text/event-stream",
+        stream: true,
+      });
     } catch (error) {
       const isUnreachable = error instanceof UnreachableError || (error instanceof APIError && error.status >= 502);
       throw hasBegun && isUnreachable ? new InterruptedError(after, error) : error;

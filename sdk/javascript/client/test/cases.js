@@ -9,7 +9,10 @@ async function run({ servers, retry_for: retryFor, steps }, namespace) {
   let previous, id;
   for (const { call, args = [], options, take } of steps) {
     const given = args.map((arg) => (arg === "$" ? previous : arg === "$id" ? id : arg));
-    if (options) given.push(Object.fromEntries(Object.entries(options).map(([name, value]) => [camel(name), value === "$id" ? id : value])));
+    if (options)
+      given.push(
+        Object.fromEntries(Object.entries(options).map(([name, value]) => [camel(name), value === "$id" ? id : value])),
+      );
     const found = client[camel(call)](...given);
     previous = found[Symbol.asyncIterator] ? await items(found, take) : await found;
     id = previous?.id ?? id;
@@ -36,6 +39,11 @@ function describe(error) {
 
 const outcomes = [];
 for (const each of JSON.parse(await text(process.stdin))) {
-  outcomes.push(await run(each, process.argv[2]).then((value) => ({ value }), (error) => ({ error: describe(error) })));
+  outcomes.push(
+    await run(each, process.argv[2]).then(
+      (value) => ({ value }),
+      (error) => ({ error: describe(error) }),
+    ),
+  );
 }
 console.log(JSON.stringify(outcomes));

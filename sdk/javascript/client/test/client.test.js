@@ -3,7 +3,16 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { APIError, BatchError, Client, InterruptedError, result, runResult, RunError, UnreachableError } from "../dist/index.js";
+import {
+  APIError,
+  BatchError,
+  Client,
+  InterruptedError,
+  result,
+  runResult,
+  RunError,
+  UnreachableError,
+} from "../dist/index.js";
 
 /** Starts a server that answers with a list of functions, and repeats the last one. */
 async function serve(t, ...answers) {
@@ -20,7 +29,10 @@ async function serve(t, ...answers) {
   return { url: `http://127.0.0.1:${server.address().port}`, requests };
 }
 
-const json = (body, status = 200, headers = {}) => (response) => response.writeHead(status, headers).end(JSON.stringify(body));
+const json =
+  (body, status = 200, headers = {}) =>
+  (response) =>
+    response.writeHead(status, headers).end(JSON.stringify(body));
 
 test("headers_areSent", async (t) => {
   const { url, requests } = await serve(t, json({}, 200, { "X-Windrow-Index": "41" }));
@@ -46,20 +58,30 @@ test("approvalsAndFailures_areDecided", async (t) => {
   await client.rejectNode("7", "ask");
   await client.dismiss({ cause: "c1" });
   const answer = "/v1/runs/7/tasks/ask/answer?approved=";
-  assert.deepEqual(requests.map((r) => r.url), [`${answer}true`, `${answer}false`, "/v1/tasks/dismiss"]);
+  assert.deepEqual(
+    requests.map((r) => r.url),
+    [`${answer}true`, `${answer}false`, "/v1/tasks/dismiss"],
+  );
 });
 
 test("requests_continueTheActiveTrace", async (t) => {
   const { url, requests } = await serve(t, json({}));
   const client = new Client({ servers: url });
   const name = Symbol.for("opentelemetry.js.api.1"); // as @opentelemetry/api does it
-  const inject = (active, headers, { set }) => ["traceparent", "baggage"].forEach((name) => set(headers, name, `${active}-${name}`));
+  const inject = (active, headers, { set }) =>
+    ["traceparent", "baggage"].forEach((name) => set(headers, name, `${active}-${name}`));
   globalThis[name] = { context: { active: () => "now" }, propagation: { inject } };
   t.after(() => delete globalThis[name]);
   await client.cluster();
   delete globalThis[name];
   await client.cluster();
-  assert.deepEqual(requests.map(({ headers }) => [headers.traceparent, headers.baggage]), [["now-traceparent", undefined], [undefined, undefined]]);
+  assert.deepEqual(
+    requests.map(({ headers }) => [headers.traceparent, headers.baggage]),
+    [
+      ["now-traceparent", undefined],
+      [undefined, undefined],
+    ],
+  );
 });
 
 test("request_callsAnyEndpoint", async (t) => {
@@ -67,17 +89,29 @@ test("request_callsAnyEndpoint", async (t) => {
   const client = new Client({ servers: url });
   const queue = await client.request("PUT /v1/queues/{name}", { path: { name: "mail" }, body: { rate_limit: "1/s" } });
   assert.equal(queue.name, "mail");
-  assert.equal(await client.request("DELETE /v1/modules/{name}", { path: { name: "m" }, query: { version: 2 } }), undefined);
-  assert.deepEqual(requests.map(({ method, url, body }) => [method, url, body]), [
-    ["PUT", "/v1/queues/mail", '{"rate_limit":"1/s"}'],
-    ["DELETE", "/v1/modules/m?version=2", ""],
-  ]);
+  assert.equal(
+    await client.request("DELETE /v1/modules/{name}", { path: { name: "m" }, query: { version: 2 } }),
+    undefined,
+  );
+  assert.deepEqual(
+    requests.map(({ method, url, body }) => [method, url, body]),
+    [
+      ["PUT", "/v1/queues/mail", '{"rate_limit":"1/s"}'],
+      ["DELETE", "/v1/modules/m?version=2", ""],
+    ],
+  );
 });
 
 test("lists_readAllPages", async (t) => {
-  const { url, requests } = await serve(t, json({ items: [{ id: "1" }], next_cursor: "a" }), json({ items: [], next_cursor: "b" }), json({ items: [{ id: "2" }] }));
+  const { url, requests } = await serve(
+    t,
+    json({ items: [{ id: "1" }], next_cursor: "a" }),
+    json({ items: [], next_cursor: "b" }),
+    json({ items: [{ id: "2" }] }),
+  );
   const found = [];
-  for await (const task of new Client({ servers: url }).tasks({ labels: { team: "a", day: "1" }, since: new Date(0) })) found.push(task.id);
+  for await (const task of new Client({ servers: url }).tasks({ labels: { team: "a", day: "1" }, since: new Date(0) }))
+    found.push(task.id);
   assert.deepEqual(found, ["1", "2"]);
   const query = "label=team%3Da&label=day%3D1&since=1970-01-01T00%3A00%3A00.000Z";
   assert.equal(requests[0].url, `/v1/tasks?${query}`);
@@ -120,31 +154,47 @@ test("messages_canArriveInPieces", async (t) => {
   assert.deepEqual((await events.next()).value, { id: "7-0", task: "ä.main" });
   assert.deepEqual((await events.next()).value, { id: "9-0", type: "reset" });
   await assert.rejects(events.next(), (error) => error instanceof InterruptedError && error.after === "9-0");
-  assert.deepEqual(requests.map(({ url }) => url.replace("&min_index=6", "")), [
-    "/v1/events?type=task.%2Crun.",
-    "/v1/events?type=task.%2Crun.&after=7-0",
-    "/v1/events?type=task.%2Crun.&after=9-0",
-  ]);
+  assert.deepEqual(
+    requests.map(({ url }) => url.replace("&min_index=6", "")),
+    [
+      "/v1/events?type=task.%2Crun.",
+      "/v1/events?type=task.%2Crun.&after=7-0",
+      "/v1/events?type=task.%2Crun.&after=9-0",
+    ],
+  );
 });
 
 test("longBatches_areSplit", async (t) => {
   const answer = (response) => json({ ids: Array(10_000).fill("7") }, 202)(response);
-  const { url, requests } = await serve(t, answer, json({ title: "Wrong", status: 400, code: "invalid_field", line: 2 }, 400));
+  const { url, requests } = await serve(
+    t,
+    answer,
+    json({ title: "Wrong", status: 400, code: "invalid_field", line: 2 }, 400),
+  );
   const calls = Array(10_002).fill({ task: "a.main" });
   await assert.rejects(new Client({ servers: url }).submitBatch(calls, { idempotencyKey: "k" }), (error) => {
     return error instanceof BatchError && error.ids.length === 10_000 && error.cause.line === 10_002;
   });
-  assert.deepEqual(requests.map(({ headers }) => headers["idempotency-key"]), ["k", "k-1"]);
+  assert.deepEqual(
+    requests.map(({ headers }) => headers["idempotency-key"]),
+    ["k", "k-1"],
+  );
 });
 
 test("errors_sayWhatHappened", async (t) => {
   const { url } = await serve(t, (response) => response.writeHead(418).end("<html>\nproxy</html>"));
-  await assert.rejects(new Client({ servers: url }).cluster(), /HTTP status 418: the response is not from Windrow: <html>$/);
+  await assert.rejects(
+    new Client({ servers: url }).cluster(),
+    /HTTP status 418: the response is not from Windrow: <html>$/,
+  );
   await assert.rejects(new Client({ servers: "127.0.0.1:1", retryFor: 0 }).cluster(), UnreachableError);
   await assert.rejects(new Client({ token: "a\nb" }).cluster(), TypeError);
   assert.throws(() => new Client({ servers: "http://me:secret@host" }), /use http:\/\/HOST:PORT/);
   const error = { type: "timeout", message: "too slow" };
-  assert.throws(() => result({ id: "7", task: "a.main", state: "failure", error }), /^TaskError: task 7 \(a.main\): failure: timeout: too slow$/);
+  assert.throws(
+    () => result({ id: "7", task: "a.main", state: "failure", error }),
+    /^TaskError: task 7 \(a.main\): failure: timeout: too slow$/,
+  );
   assert.throws(() => runResult({ id: "7", kind: "chain", state: "failed", error }), RunError);
   assert.equal(runResult({ state: "success", result: 1 }), 1);
 });

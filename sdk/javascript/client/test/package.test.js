@@ -11,9 +11,12 @@ test("package_worksAfterItsInstallation", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "windrow-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const run = (name, ...args) => execFileSync(name, args, { cwd: folder, encoding: "utf8" });
-  const [{ filename, files, size }] = JSON.parse(run("npm", "pack", "--json", "--ignore-scripts", fileURLToPath(new URL("..", import.meta.url))));
+  const [{ filename, files, size }] = JSON.parse(
+    run("npm", "pack", "--json", "--ignore-scripts", fileURLToPath(new URL("..", import.meta.url))),
+  );
   const names = files.map(({ path }) => path);
-  for (const name of ["LICENSE", "README.md", "dist/index.js", "dist/index.d.ts", "src/index.ts"]) assert(names.includes(name), name);
+  for (const name of ["LICENSE", "README.md", "dist/index.js", "dist/index.d.ts", "src/index.ts"])
+    assert(names.includes(name), name);
   assert(names.every((name) => !/^(test|node_modules)\//.test(name)));
   assert(size < 100_000, `${size} bytes`);
   const installed = join(folder, "node_modules/@windrow/client");
