@@ -46,14 +46,14 @@ func generate(root string) (map[string]string, error) {
 		return nil, err
 	}
 	files := map[string]string{
-		"sdk/guest/option_gen.go":                    guestOptions(options),
-		"sdk/python/windrow/_schema/_declared.py":    pythonOptions(options) + pythonConnectionTypes(),
-		"sdk/python/windrow/_tasks/_option_hints.py": pythonHints(options),
-		"sdk/javascript/tasks/windrow/options.d.ts":        javascriptTypes(options),
-		"sdk/javascript/tasks/windrow/src/declared.js":     javascriptOptions(options),
-		"api/ui/src/settings/connectionTypes.js":     uiConnectionTypes(),
-		"docs/reference/options.md":                  optionTables(options),
-		"docs/guides/connections.md":                 connectionTable(),
+		"sdk/guest/option_gen.go":                      guestOptions(options),
+		"sdk/python/windrow/_schema/_declared.py":      pythonOptions(options) + pythonConnectionTypes(),
+		"sdk/python/windrow/_tasks/_option_hints.py":   pythonHints(options),
+		"sdk/javascript/tasks/windrow/options.d.ts":    javascriptTypes(options),
+		"sdk/javascript/tasks/windrow/src/declared.js": javascriptOptions(options),
+		"api/ui/src/settings/connectionTypes.js":       uiConnectionTypes(),
+		"docs/reference/options.md":                    optionTables(options),
+		"docs/guides/connections.md":                   connectionTable(),
 	}
 	for path, content := range files {
 		switch filepath.Ext(path) {

@@ -36,7 +36,7 @@ type StateQuery struct {
 // SaveTaskCheckpoint saves a task checkpoint during an attempt.
 type SaveTaskCheckpoint struct {
 	ID    queue.ID
-	Fence queue.Fence // fence of the attempt's assignment
-	Value []byte      // JSON; empty deletes the checkpoint
-	Idem *Idempotency // keeps a delayed duplicate from replacing a newer value
+	Fence queue.Fence  // fence of the attempt's assignment
+	Value []byte       // JSON; empty deletes the checkpoint
+	Idem  *Idempotency // keeps a delayed duplicate from replacing a newer value
 }

@@ -7,7 +7,7 @@ type SaveRecord struct {
 	ID     queue.ID
 	Fence  queue.Fence
 	Record queue.OpaqueRecord
-	Idem *Idempotency // keeps a delayed duplicate from replacing a newer record
+	Idem   *Idempotency // keeps a delayed duplicate from replacing a newer record
 }
 
 // SignalTask adds a signal to the inbox of an unfinished task.

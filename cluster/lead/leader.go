@@ -17,14 +17,19 @@ import (
 	"github.com/windrow-dev/windrow/workflow"
 )
 
-// Machine reads the current state machine.
-type Machine interface {
-	ChildVersions
-
+// Sessions reads the sessions of workers.
+type Sessions interface {
 	// Workers lists the open worker sessions.
 	Workers() []queue.WorkerView
 	// Outstanding lists the assignments of an open session, and those of them to kill.
 	Outstanding(session queue.Fence) ([]state.Assigned, []state.Kill)
+}
+
+// Machine reads the current state machine.
+type Machine interface {
+	ChildVersions
+	Sessions
+
 	// Due returns when the state machine next needs a log entry, 0 for now.
 	Due() (due int64, ok bool)
 	// Version returns the version of the state machine that all servers support.

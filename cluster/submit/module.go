@@ -329,5 +329,6 @@ func (s *Submitter) FindModule(namespace, name string, version uint32) (command.
 	case version == 0:
 		return d, refusal.New(wire.CodeModuleNotFound, "no module %q in namespace %q: upload it with PUT /v1/modules/%s", name, namespace, name)
 	}
-	return d, refusal.New(wire.CodeModuleNotFound, "module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", name, namespace, version, name)
+	return d, refusal.New(wire.CodeModuleNotFound,
+		"module %q in namespace %q has no version %d: GET /v1/modules/%s lists its versions", name, namespace, version, name)
 }

@@ -115,7 +115,8 @@ func checkUploadSize(upload *command.PutModule) error {
 	}
 	last := &command.PutModule{Module: upload.Module, Delete: upload.Delete}
 	if upload.Module.Size() > queue.MaxDocument || command.SizeOf(last) > maxUpload {
-		return refusal.New(wire.CodeTooLarge, "the manifest is too large: the list of its %d tasks and %d workflows needs %d KiB; the limit is %d KiB. Split the module",
+		return refusal.New(wire.CodeTooLarge,
+			"the manifest is too large: the list of its %d tasks and %d workflows needs %d KiB; the limit is %d KiB. Split the module",
 			len(upload.Module.Attributes.Tasks), len(upload.Workflows), command.SizeOf(last)>>10, queue.MaxDocument>>10)
 	}
 	return nil

@@ -306,7 +306,8 @@ func (s *Submitter) FindWorkflow(namespace, name string, version uint32) (comman
 	case version == 0:
 		return d, s.noWorkflow(namespace, name)
 	}
-	return d, refusal.New(wire.CodeNotFound, "workflow %q in namespace %q has no version %d: GET /v1/workflows/%s lists its versions", name, namespace, version, name)
+	return d, refusal.New(wire.CodeNotFound,
+		"workflow %q in namespace %q has no version %d: GET /v1/workflows/%s lists its versions", name, namespace, version, name)
 }
 
 // noWorkflow returns the error for a missing workflow. Its name may be written like a task's, as MODULE.NAME.

@@ -51,7 +51,8 @@ type Requested struct {
 func (m *WorkflowRunMeta) encode() ([]byte, error) {
 	b, err := json.Marshal(m)
 	if err == nil && len(b) > queue.MaxRunMeta {
-		err = refusal.New(wire.CodeTooLarge, "the parameters of the run are too large (limit %d KiB): pass a reference to large data, such as a URL", queue.MaxRunMeta>>10)
+		err = refusal.New(wire.CodeTooLarge,
+			"the parameters of the run are too large (limit %d KiB): pass a reference to large data, such as a URL", queue.MaxRunMeta>>10)
 	}
 	return b, err
 }

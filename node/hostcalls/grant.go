@@ -119,7 +119,7 @@ func (c clusterCalls) grantSignature(t *queue.View, to *grantRequest) (grant, er
 	case errors.Is(err, keyring.ErrUnknownKey):
 		return grant{}, err
 	case err != nil:
-		return grant{NoConnection: err.Error()}, nil
+		return grant{NoConnection: err.Error()}, nil //nolint:nilerr // see NoConnection
 	case found.Type != wire.ConnectionAWS:
 		return grant{NoConnection: fmt.Sprintf("connection %s has type %s, not aws", found.Name, found.Type)}, nil
 	}

@@ -138,13 +138,13 @@ func (w *Worker) acceptStreams(j *job, a *host.Attempt, rate *callRate) {
 		attempt, wait := w.attemptContext(j), rate.next(time.Now(), questionEvery)
 		w.slow.Go(func() {
 			pause(attempt, wait)
-			w.stream(attempt, j, r, &HostCall{ID: j.id, Fence: j.fence, Op: abi.OpConnect, Data: r.Data(), Namespace: a.Module.Namespace})
+			w.stream(attempt, r, &HostCall{ID: j.id, Fence: j.fence, Op: abi.OpConnect, Data: r.Data(), Namespace: a.Module.Namespace})
 		})
 	}
 }
 
 // stream opens a stream and serves it until it ends.
-func (w *Worker) stream(attempt context.Context, j *job, r host.StreamRequest, q *HostCall) {
+func (w *Worker) stream(attempt context.Context, r host.StreamRequest, q *HostCall) {
 	session, err := w.cfg.Streams.OpenStream(attempt, q)
 	if err != nil {
 		e := connect.Explain(err)

@@ -24,7 +24,7 @@ func TestArchive_explainsMissingModules(t *testing.T) {
 	dir := projecttest.Write(t, map[string]string{"job.py": "", "requirements.txt": "", "test_a.py": "", ".env": "", ".python-version": "3.13\n"})
 	a := &Archive{root: dir, files: map[string]string{"job.py": filepath.Join(dir, "job.py"), "site-packages/x.py": "/cache/x.py"}}
 	a.Language, a.Entry = Python, "job"
-	a.Unavailable = []pydeps.Unavailable{{"mysqlclient", "2.2", []string{"MySQLdb"}, "use pymysql"}}
+	a.Unavailable = []pydeps.Unavailable{{Package: "mysqlclient", Version: "2.2", Modules: []string{"MySQLdb"}, Reason: "use pymysql"}}
 	for module, want := range map[string]string{"yaml": "add it to the dependencies",
 		"MySQLdb": "mysqlclient 2.2 cannot work: use pymysql. If", "test_a": "was not uploaded", "sklearn": "if scikit-learn is a package"} {
 		if got := a.Explain("No module named '" + module + ".x'"); !strings.Contains(got, want) {

@@ -14,19 +14,19 @@ import (
 )
 
 // Selection holds the files that the user has included and excluded in pyproject.toml.
-type Selection struct{ Include, Exclude patterns }
+type Selection struct{ Include, Exclude Patterns }
 
-// patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
+// Patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
 // within a name, ** matches any folders, and a folder matches with all its files.
-type patterns struct {
+type Patterns struct {
 	list []string
 	all  *regexp.Regexp
 }
 
 // NewPatterns compiles a list of patterns. An empty list matches nothing.
-func NewPatterns(list []string) patterns {
+func NewPatterns(list []string) Patterns {
 	if len(list) == 0 {
-		return patterns{}
+		return Patterns{}
 	}
 	wildcards := strings.NewReplacer(`\*\*/`, `(?:.*/)?`, `\*\*`, `.*`, `\*`, `[^/]*`, `\?`, `[^/]`)
 	parts := make([]string, len(list))
@@ -37,11 +37,11 @@ func NewPatterns(list []string) patterns {
 		}
 		parts[i] = wildcards.Replace(regexp.QuoteMeta(strings.TrimPrefix(path.Clean(p), "/")))
 	}
-	return patterns{list, regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
+	return Patterns{list, regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
 }
 
 // Match reports whether a pattern matches a slash-separated name.
-func (p patterns) Match(name string) bool { return p.all != nil && p.all.MatchString(name) }
+func (p Patterns) Match(name string) bool { return p.all != nil && p.all.MatchString(name) }
 
 // Excludes reports whether the user does not want a file.
 func (s Selection) Excludes(name string) bool { return s.Exclude.Match(name) && !s.Include.Match(name) }
