@@ -13,20 +13,20 @@ import (
 )
 
 // Selection holds the files that the user has included and excluded in pyproject.toml.
-type Selection struct{ Include, Exclude patterns }
+type Selection struct{ Include, Exclude Patterns }
 
-// patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
+// Patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
 // within a name, ** matches any folders, and a folder matches with all its files.
-type patterns struct {
+type Patterns struct {
 	list []string
 	all  *regexp.Regexp
 }
 
 // NewPatterns compiles a list of patterns. An empty list matches nothing.
 // For example, *.csv becomes ^(?:(?:.*/)?[^/]*\.csv)(?:/|$), whose end also accepts the files in a matching folder.
-func NewPatterns(list []string) patterns {
+func NewPatterns(list []string) Patterns {
 	if len(list) == 0 {
-		return patterns{}
+		return Patterns{}
 	}
 	// The wildcards are replaced after QuoteMeta has escaped them.
 	wildcards := strings.NewReplacer(
@@ -44,14 +44,14 @@ func NewPatterns(list []string) patterns {
 		p = strings.TrimPrefix(path.Clean(p), "/")
 		parts[i] = wildcards.Replace(regexp.QuoteMeta(p))
 	}
-	return patterns{list: list, all: regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
+	return Patterns{list: list, all: regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
 }
 
 // Match reports whether a pattern matches a slash-separated name.
-func (p patterns) Match(name string) bool { return p.all != nil && p.all.MatchString(name) }
+func (p Patterns) Match(name string) bool { return p.all != nil && p.all.MatchString(name) }
 
 // leadsInto reports whether a pattern matches a folder, or starts with its name.
-func (p patterns) leadsInto(folder string) bool {
+func (p Patterns) leadsInto(folder string) bool {
 	startsWithFolder := func(pattern string) bool { return strings.HasPrefix(pattern, folder+"/") }
 	return p.Match(folder) || slices.ContainsFunc(p.list, startsWithFolder)
 }
