@@ -43,7 +43,7 @@ func TestMan(t *testing.T) {
 }
 
 func TestEscapeHelp_keepsCronExpressions(t *testing.T) {
-	const text = "Use */5 * * * * for <NAME> in __init__."
+	const text = "Use */5 * * * * for <NAME> in __init__"
 	c := &cobra.Command{Use: "cron", Long: text}
 	escapeHelp(c)
 	var page strings.Builder
