@@ -303,7 +303,7 @@ golden: ## write the golden log of an unreleased state machine version
 release-data: embedded ## write the data directory and the backup that all versions after VERSION must open
 	go test ./test/chaos -run TestReleases_record -count 1 -args -record $(VERSION)
 
-bin/engine/ready.mk: go.mod runtime/engine $(wildcard runtime/engine/*) $(if $(wildcard go.work),,go.work)
+bin/engine/ready.mk: go.mod queue/schema/jsonschema.patch runtime/engine $(wildcard runtime/engine/*) $(if $(wildcard go.work),,go.work)
 	@runtime/engine/prepare.sh
 
 go.work: ;

@@ -5,27 +5,29 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"strings"
+	"regexp"
+	"strconv"
 	"testing"
 
 	"github.com/windrow-dev/windrow/runtime/sandbox/self"
+	"github.com/windrow-dev/windrow/test/testnode/checkout"
 )
 
-// TestSandbox_startsBeforeSlowPackages fails if an import has changed the order in which Go
-// initializes packages. The one for JSON schemas alone takes as long as the rest of a start.
-func TestSandbox_startsBeforeSlowPackages(t *testing.T) {
-	trace := func(arg string) string {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], arg)
-		cmd.Env = []string{"GODEBUG=inittrace=1"}
-		out, _ := cmd.CombinedOutput() // a sandbox fails without its pipes
-		return string(out)
+// TestSandbox_initializesLittle fails if a package does much work before a sandbox starts. It counts
+// allocations, which do not depend on the machine. Without its patch, jsonschema alone exceeds the limit.
+func TestSandbox_initializesLittle(t *testing.T) {
+	checkout.NeedsMake(t)
+	cmd := exec.CommandContext(t.Context(), os.Args[0], self.RunArg)
+	cmd.Env = []string{"GODEBUG=inittrace=1"}
+	trace, _ := cmd.CombinedOutput() // a sandbox fails without its pipes
+	total := 0
+	for _, match := range regexp.MustCompile(`(\d+) allocs`).FindAllSubmatch(trace, -1) {
+		n, _ := strconv.Atoi(string(match[1]))
+		total += n
 	}
-	const slow = "init github.com/santhosh-tekuri/jsonschema"
-	if !strings.Contains(trace("-test.run=^$"), slow) {
-		t.Fatal("the trace lacks the package, so this test checks nothing")
-	}
-	if out := trace(self.RunArg); strings.Contains(out, slow) {
-		t.Errorf("a sandbox has initialized:\n%s", out)
+	t.Log(total, "allocations")
+	if total == 0 || total > 15_000 {
+		t.Errorf("a sandbox has initialized:\n%s", trace)
 	}
 }
 

@@ -1,23 +1,31 @@
 #!/usr/bin/env bash
-# Writes a copy of wazero with our patches to bin/engine/, and a go.work with which all Go tools use that copy. make runs it when needed.
+# Writes patched copies of wazero and jsonschema to bin/engine/, and a go.work with which all Go tools use them. make runs it when needed.
 # With -testdata, the copy also has the 70 MB that wazero's tests read.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 export GOFLAGS= GOWORK=off LC_ALL=C
 module=github.com/tetratelabs/wazero
+schemas=github.com/santhosh-tekuri/jsonschema/v6
 out=bin/engine
 patches=("$PWD"/runtime/engine/*.patch)
 
-go mod download $module
-read -r version source < <(go list -m -f '{{.Version}} {{.Dir}}' $module)
-rm -rf $out
-mkdir -p $out/wazero
-unused=(--exclude ./site)
+unused=(--exclude ./site --exclude './go.work*')
 [ "${1-}" = -testdata ] || unused+=(--exclude testdata --exclude '*.wasm')
-tar -C "$source" "${unused[@]}" -cf - . | tar -C $out/wazero -xf -
-chmod -R u+w $out
-GIT_DIR=/nonexistent git -C $out/wazero apply "${patches[@]}" # inside a repository, git would skip them
 
+# copy MODULE FOLDER PATCH… writes a patched copy of a module.
+copy() {
+	go mod download "$1"
+	mkdir -p "$2"
+	tar -C "$(go list -m -f '{{.Dir}}' "$1")" "${unused[@]}" -cf - . | tar -C "$2" -xf -
+	chmod -R u+w "$2"
+	GIT_DIR=/nonexistent git -C "$2" apply "${@:3}" # inside a repository, git would skip them
+}
+
+rm -rf $out
+copy $module $out/wazero "${patches[@]}"
+copy $schemas $out/jsonschema "$PWD/queue/schema/jsonschema.patch"
+
+version=$(go list -m -f '{{.Version}}' $module)
 # The version is part of the key of compiled code.
 cat >$out/wazero/internal/version/patched.go <<END
 package version
@@ -36,5 +44,6 @@ use (
 )
 
 replace $module => ./$out/wazero
+replace $schemas => ./$out/jsonschema
 END
 touch $out/ready.mk

@@ -248,6 +248,6 @@ func (m *mutant) writeModule(t *testing.T, root, dir, module string) string {
 		testnode.CopyReplacing(t, path, path, c.old, c.new)
 	}
 	overlay := testnode.NewOverlay(t)
-	overlay.Replace("go.work", "\nreplace ", "\nreplace "+module+" => "+to+"\nreplace ")
+	overlay.Replace("go.work", "\nuse ", "\nreplace "+module+" => "+to+"\nuse ")
 	return overlay.Write()
 }
