@@ -169,7 +169,7 @@ func (cp *checkpointer) liveRecord(t *task) []byte {
 		live.Session, live.Long = t.assignment.session.id, t.Long
 	}
 	if x := t.extra; x != nil {
-		r.Worker, live.Blobs, live.Since = x.worker, x.blobs, x.since
+		r.Worker, live.Blobs, live.Since = x.worker, x.blobs, x.debounce.get().since
 		live.Sizes = x.sizes
 		live.CallBlobs = x.callBlobs
 		live.Deferral = x.deferral.record()

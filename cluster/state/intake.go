@@ -162,7 +162,7 @@ func (in *intake) throttleAndDebounce(t *task, call *command.Call) {
 	name := keyName(t.spec.Namespace, d.Key)
 	since := in.entry.Now
 	if old := in.taskTable.debounced[name]; old != nil {
-		since = old.extra.since
+		since = old.extra.debounce.get().since
 		in.entry.Spend()
 		in.tasks.end(old, queue.Revoked, &queue.Outcome{Error: queue.NewError(queue.ErrReplaced, "debounced", t.id, d.Key)}, "")
 	}
@@ -172,7 +172,7 @@ func (in *intake) throttleAndDebounce(t *task, call *command.Call) {
 	}
 	t.ready = max(t.ready, due)
 	x := t.ensureExtra()
-	x.debounce, x.since = d.Key, since
+	x.debounce = rareOf(debounceWindow{d.Key, since})
 	in.taskTable.debounced[name] = t
 	in.dirty.task(t)
 }
@@ -180,20 +180,20 @@ func (in *intake) throttleAndDebounce(t *task, call *command.Call) {
 // endDebounce releases a task once its debounce time has passed. A newer
 // call with the same key starts a new wait.
 func (tt *taskTable) endDebounce(t *task) {
-	if t.extra == nil || t.extra.debounce == "" {
+	if t.extra == nil || t.extra.debounce.get().key == "" {
 		return
 	}
 	tt.forgetDebounce(t)
-	t.extra.debounce, t.extra.since = "", 0
+	t.extra.debounce = rare[debounceWindow]{}
 	t.trim()
 	tt.dirty.task(t)
 }
 
 func (tt *taskTable) forgetDebounce(t *task) {
-	if t.extra == nil || t.extra.debounce == "" {
+	if t.extra == nil || t.extra.debounce.get().key == "" {
 		return
 	}
-	if name := keyName(t.spec.Namespace, t.extra.debounce); tt.debounced[name] == t {
+	if name := keyName(t.spec.Namespace, t.extra.debounce.get().key); tt.debounced[name] == t {
 		delete(tt.debounced, name)
 	}
 }

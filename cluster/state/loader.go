@@ -339,8 +339,8 @@ func (ld *loader) loadTask(v []byte, held map[queue.Fence][]*task) (*task, error
 	if r.needsExtra() {
 		t.extra = &extra{
 			fairness: r.FairnessKey, unique: r.UniqueKey, key: r.ConcurrencyKey, keyLimit: r.ConcurrencyLimit,
-			debounce: r.DebounceKey, since: live.Since, shadow: r.Shadow, client: r.Client,
-			blobs: live.Blobs, callBlobs: live.CallBlobs, stage: ld.taskTable.stages[live.Stage], retryOf: r.RetryOf, retriedAs: r.RetriedAs,
+			debounce: rareOf(debounceWindow{r.DebounceKey, live.Since}), shadow: r.Shadow, client: r.Client,
+			blobs: live.Blobs, callBlobs: live.CallBlobs, stage: ld.taskTable.stages[live.Stage], retry: rareOf(retryLinks{r.RetryOf, r.RetriedAs}),
 			lastError: r.Error, worker: r.Worker, started: r.StartedAt, finished: r.FinishedAt, removedAt: r.RemovedAt, usage: r.Usage,
 			begunBy: r.BegunBy, resumePoint: r.ResumePoint, takesOver: live.TakesOver, repeats: r.Repeats, history: r.History, sizes: live.Sizes,
 			resumes: r.Resumes, deferral: live.Deferral.restore(), decision: live.Decision.restore(),

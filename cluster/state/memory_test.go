@@ -40,7 +40,7 @@ func memoryOf(m *Machine) string {
 			fmt.Fprintf(&b, "  %s %s where %d by %d from %d rank %d tag %d due %d timer %v\n", t.id, t.state, t.Where, t.By, t.From, rank, m.queues.flowOf(t).Tag, due,
 				t.timerPos >= 0)
 			if x := t.extra; x != nil {
-				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce, x.since)
+				fmt.Fprintf(&b, "    shadow %q debounce %q since %d\n", x.shadow, x.debounce.get().key, x.debounce.get().since)
 			}
 			if f := t.extra.continuationOrNil(); f != nil {
 				fmt.Fprintf(&b, "    function %v %v %v %x\n", f.record.digests(), f.failed.digests(), f.inbox, codec.Encode(f.toRecord()))

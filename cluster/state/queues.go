@@ -321,8 +321,8 @@ func (qs *queues) linkTask(t *task) {
 		if t.extra.unique != "" && t.flags&flagDead == 0 && !dropped {
 			qs.taskTable.unique[keyName(t.spec.Namespace, t.extra.unique)] = t
 		}
-		if t.extra.debounce != "" {
-			qs.taskTable.debounced[keyName(t.spec.Namespace, t.extra.debounce)] = t
+		if t.extra.debounce.get().key != "" {
+			qs.taskTable.debounced[keyName(t.spec.Namespace, t.extra.debounce.get().key)] = t
 		}
 		qs.blobs.Ref(t.spec.Namespace, t.extra.blobs)
 	}

@@ -73,8 +73,7 @@ type extra struct {
 	callBlobs    uint32 // number of the first blobs that hold its arguments and files
 	blobs        []string
 	stage        *stage
-	retryOf      queue.ID
-	retriedAs    queue.ID
+	retry        rare[retryLinks]
 	begunBy      queue.ID           // see queue.View
 	resumePoint  *queue.ResumePoint // set when it fails
 	lastError    *queue.Error       // of the last failed attempt, until the next one ends
@@ -83,20 +82,45 @@ type extra struct {
 	removedAt    int64              // when a dead letter is deleted
 	finished     int64
 	usage        queue.Usage
-	deferral     *deferral        // set while it waits without a slot
-	decision     *pendingDecision // set for a node that needs a decision by the leader
-	continuation *continuation    // set once it has a record or a signal
-	cancellation *cancellation    // set once it is cancelled, or if it has a total timeout
-	resumes      uint32           // number of times that it was deferred
-	shadow       string           // name shown to people
-	client       *queue.ClientID  // id that the client chose
-	debounce     string           // set while a newer call with the same key can replace it
-	since        int64            // time of the first call that it replaces
-	blocked      bool             // see countBlocked
-	takesOver    bool             // see command.Call.Resume
+	deferral     *deferral            // set while it waits without a slot
+	decision     *pendingDecision     // set for a node that needs a decision by the leader
+	continuation *continuation        // set once it has a record or a signal
+	cancellation *cancellation        // set once it is cancelled, or if it has a total timeout
+	shadow       string               // name shown to people
+	client       *queue.ClientID      // id that the client chose
+	debounce     rare[debounceWindow] // set while a newer call with the same key can replace it
+	blocked      bool                 // see countBlocked
+	takesOver    bool                 // see command.Call.Resume
 	repeats      *queue.Repeats
 	history      *queue.History
 	sizes        recordSizes
+	resumes      uint32 // number of times that it was deferred
+}
+
+// retryLinks connects the tasks before and after a manual retry.
+type retryLinks struct{ of, as queue.ID }
+
+type debounceWindow struct {
+	key   string
+	since int64 // time of the first call that the task replaces
+}
+
+// rare holds a value that is zero for most tasks. It then takes only the space of a pointer.
+type rare[T comparable] struct{ value *T }
+
+func rareOf[T comparable](value T) rare[T] {
+	var zero T
+	if value == zero {
+		return rare[T]{}
+	}
+	return rare[T]{new(value)}
+}
+
+func (r rare[T]) get() (value T) {
+	if r.value != nil {
+		value = *r.value
+	}
+	return value
 }
 
 func (x *extra) repeatHistory() *queue.Repeats {
@@ -138,7 +162,7 @@ func (t *task) ensureExtra() *extra {
 func (t *task) trim() {
 	x := t.extra
 	if x.fairness == "" && x.unique == "" && x.key == "" && len(x.blobs) == 0 && x.stage == nil && x.continuation == nil && x.cancellation == nil &&
-		x.retryOf.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce == "" &&
+		x.retry.get().of.IsZero() && x.lastError == nil && x.worker == "" && x.resumes == 0 && x.client == nil && x.shadow == "" && x.debounce.get().key == "" &&
 		x.decision == nil && x.repeats == nil && x.history == nil && x.sizes == (recordSizes{}) {
 		t.extra = nil
 	}
@@ -192,7 +216,7 @@ func (t *task) view() queue.View {
 	if x := t.extra; x != nil {
 		v.FairnessKey, v.UniqueKey = x.fairness, x.unique
 		v.ConcurrencyKey, v.ConcurrencyLimit = x.key, x.keyLimit
-		v.RetryOf, v.RetriedAs = x.retryOf, x.retriedAs
+		v.RetryOf, v.RetriedAs = x.retry.get().of, x.retry.get().as
 		v.Error, v.Worker, v.StartedAt = x.lastError, x.worker, x.started
 		v.FinishedAt, v.RemovedAt, v.Usage = x.finished, x.removedAt, x.usage
 		v.BegunBy, v.ResumePoint = x.begunBy, x.resumePoint
@@ -205,7 +229,7 @@ func (t *task) view() queue.View {
 				v.ResultBlob = a.ran.Blob
 			}
 		}
-		v.Shadow, v.DebounceKey, v.Client = x.shadow, x.debounce, x.client
+		v.Shadow, v.DebounceKey, v.Client = x.shadow, x.debounce.get().key, x.client
 	}
 	if t.assignment != nil {
 		v.Fence, v.Worker = t.assignment.fence, t.assignment.session.worker

@@ -47,7 +47,7 @@ func (ts *tasks) makeTask(call *command.Call, s *spec) *task {
 		call.Client != nil {
 		t.extra = &extra{fairness: call.FairnessKey, unique: call.UniqueKey, key: call.ConcurrencyKey,
 			keyLimit: max(call.ConcurrencyLimit, 1), blobs: call.Blobs, callBlobs: uint32(len(call.Blobs)),
-			retryOf: call.RetryOf, takesOver: call.Resume, shadow: call.Shadow, client: call.Client}
+			retry: rareOf(retryLinks{of: call.RetryOf}), takesOver: call.Resume, shadow: call.Shadow, client: call.Client}
 	}
 	return t
 }
@@ -62,23 +62,24 @@ func (ts *tasks) enter(t *task) {
 // replay links a new task to the failed task or dead letter that it runs again. It
 // reports whether that is still possible, since another batch may have done it first.
 func (ts *tasks) replay(t *task) bool {
-	if t.extra == nil || t.extra.retryOf.IsZero() {
+	if t.extra == nil || t.extra.retry.get().of.IsZero() {
 		return true
 	}
-	if !ts.admission.canRetry(t.extra.retryOf) {
+	if !ts.admission.canRetry(t.extra.retry.get().of) {
 		return false
 	}
 	if !t.extra.takesOver {
-		ts.failedCalls.drop(t.extra.retryOf)
-	} else if !ts.failedCalls.resume(t.extra.retryOf, t) {
+		ts.failedCalls.drop(t.extra.retry.get().of)
+	} else if !ts.failedCalls.resume(t.extra.retry.get().of, t) {
 		return false
 	}
-	ts.runTable.noteRetried(t.extra.retryOf, t.id)
-	d := ts.taskTable.dead[t.extra.retryOf]
+	ts.runTable.noteRetried(t.extra.retry.get().of, t.id)
+	d := ts.taskTable.dead[t.extra.retry.get().of]
 	if d == nil {
 		return true
 	}
-	d.ensureExtra().retriedAs = t.id
+	x := d.ensureExtra()
+	x.retry = rareOf(retryLinks{of: x.retry.get().of, as: t.id})
 	ts.expireDeadLetter(d, ts.entry.After(d.spec.ResultTTL))
 	return true
 }
