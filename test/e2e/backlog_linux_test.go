@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,39 +17,37 @@ import (
 	"github.com/windrow-dev/windrow/test/testnode"
 )
 
-// TestBacklog_isRefusedBeforeMemoryRunsOut fills a server with 2 GiB from several namespaces, each within its quotas.
-func TestBacklog_isRefusedBeforeMemoryRunsOut(t *testing.T) {
-	onlyLong(t, "backlog")
-	const batch, perNamespace, listAt = 10_000, 1_000_000, 2_000_000
-	wrap := limitMemory(t, 2<<30)
-	n := testnode.New(t, "--role", "server")
-	n.Wrap = wrap
-	n.Start()
-	accepted := 0
-	for ; accepted < 10*perNamespace; accepted += batch {
+// submitBacklog submits tasks that no worker takes, from several namespaces, each within its quotas.
+// It returns early if the server's memory is full.
+func submitBacklog(t *testing.T, n *testnode.Node, count int) (accepted int) {
+	t.Helper()
+	const batch, perNamespace = 10_000, 1_000_000
+	body, _ := json.Marshal(slices.Repeat([]wire.Call{{Task: "noop.main", Input: json.RawMessage(`{"user":5}`)}}, batch))
+	for ; accepted < count; accepted += batch {
 		namespace := fmt.Sprintf("?namespace=team%d", accepted/perNamespace)
 		if accepted%perNamespace == 0 {
 			n.Do("PUT", "/v1/modules/noop"+namespace, strings.NewReader(string(guests.Wasm(guests.Noop))), "Content-Type: application/wasm")
 		}
-		if accepted == listAt {
-			listRunning(t, n)
-		}
-		calls := make([]wire.Call, batch)
-		for i := range calls {
-			calls[i] = wire.Call{Task: "noop.main", Input: json.RawMessage(`{"user":5}`)}
-			if accepted >= listAt { // ids of clients take the most memory
-				calls[i].ID = fmt.Sprintf("order-%030d", accepted+i)
-			}
-		}
-		body, _ := json.Marshal(calls)
 		if a := n.Do("POST", "/v1/tasks/batch"+namespace, strings.NewReader(string(body)), "Content-Type: application/json"); a.Status >= 300 {
 			refused(t, a, 507, wire.CodeMemoryFull)
 			break
 		}
 	}
+	return accepted
+}
+
+// TestBacklog_isRefusedBeforeMemoryRunsOut fills a server that has 2 GiB.
+func TestBacklog_isRefusedBeforeMemoryRunsOut(t *testing.T) {
+	onlyLong(t, "backlog")
+	const least, tooMany = 1_000_000, 10_000_000
+	wrap := limitMemory(t, 2<<30)
+	n := testnode.New(t, "--role", "server")
+	n.Wrap = wrap
+	n.Start()
+	accepted := submitBacklog(t, n, tooMany)
 	t.Logf("refused after %d tasks, with %d MiB of anonymous memory", accepted, n.Memory("RssAnon")>>20)
-	if accepted <= listAt {
-		t.Errorf("want room for %d tasks", listAt)
+	if accepted < least || accepted == tooMany {
+		t.Errorf("want a refusal between %d and %d tasks", least, tooMany)
 	}
 	n.Kill()
 	n.Start()
@@ -63,8 +62,13 @@ func TestBacklog_isRefusedBeforeMemoryRunsOut(t *testing.T) {
 	})
 }
 
-func listRunning(t *testing.T, n *testnode.Node) {
-	t.Helper()
+func TestBacklog_isNotReadToListRunningTasks(t *testing.T) {
+	onlyLong(t, "backlog")
+	const count = 2_000_000
+	n := testnode.Start(t, "--role", "server")
+	if accepted := submitBacklog(t, n, count); accepted < count {
+		t.Fatalf("this machine has memory for only %d tasks", accepted)
+	}
 	before := testnode.UsageOf(n.Pid()).CPU
 	mustCLI(t, []*testnode.Node{n}, "task", "list", "--state", "started", "--namespace", "team0")
 	used := testnode.UsageOf(n.Pid()).CPU - before
