@@ -61,10 +61,11 @@ var (
 	isolated = Metric{"windrow_isolated_entries",
 		"Log entries that were applied only in part, because the rest made the state machine panic. Alert above 0.", "gauge", nil}
 
-	heapUsed          = Metric{"windrow_memory_used_bytes", "Memory that this server's data takes, as of the last garbage collection.", "gauge", nil}
-	heapLimit         = Metric{"windrow_memory_limit_bytes", "Used memory from which this server refuses new work. Left out if there is no limit.", "gauge", nil}
-	missingKeys       = Metric{"windrow_secrets_keys_missing", "Keys for secrets that the cluster uses and this server lacks. Alert above 0.", "gauge", nil}
-	backupsFail       = Metric{"windrow_backup_failing", "1 on the leader if its last scheduled backup has failed, is incomplete or hangs, otherwise 0.", "gauge", nil}
+	heapUsed    = Metric{"windrow_memory_used_bytes", "Memory that this server's data takes, as of the last garbage collection.", "gauge", nil}
+	heapLimit   = Metric{"windrow_memory_limit_bytes", "Used memory from which this server refuses new work. Left out if there is no limit.", "gauge", nil}
+	missingKeys = Metric{"windrow_secrets_keys_missing", "Keys for secrets that the cluster uses and this server lacks. Alert above 0.", "gauge", nil}
+	backupsFail = Metric{"windrow_backup_failing",
+		"1 on the leader if its last scheduled backup has failed, is incomplete or hangs, otherwise 0.", "gauge", nil}
 	certificateExpiry = Metric{"windrow_certificate_expiry_timestamp_seconds",
 		"Unix time at which this node's certificate or its authority expires. Left out without TLS.", "gauge", nil}
 )

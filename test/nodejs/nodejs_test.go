@@ -39,7 +39,7 @@ func TestAPIs(t *testing.T) {
 
 func TestJobs(t *testing.T) {
 	if !*jobs {
-		t.Skip("make nodejs-suite runs it")
+		t.Skip("run make nodejs-suite")
 	}
 	s := newSite(t)
 	s.addDatabase(t, "db", "postgres", testservice.Postgres(t))

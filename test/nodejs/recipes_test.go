@@ -14,7 +14,7 @@ import (
 
 func TestRecipes(t *testing.T) {
 	if !*jobs {
-		t.Skip("make nodejs-suite runs it")
+		t.Skip("run make nodejs-suite")
 	}
 	s, db := newSite(t), testservice.Postgres(t)
 	must(source.Push(t, s.client, "shop", "shop.js", map[string]string{"shop.js": `require("windrow").task("handle", () => {})`}))

@@ -29,7 +29,8 @@ func (p *slowPeer) Call(op int32, arg []byte) (answer []byte, code int64) {
 		p.sent = append(p.sent, arg[4:][:n]...)
 		return binary.LittleEndian.AppendUint32(nil, uint32(n)), 0
 	case abi.OpReceive:
-		if p.stalls = !p.stalls; p.stalls {
+		p.stalls = !p.stalls
+		if p.stalls {
 			return nil, abi.CodeAgain
 		}
 		n := min(p.piece, len(p.response))

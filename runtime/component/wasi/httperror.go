@@ -1,6 +1,7 @@
 package wasi
 
 import (
+	"errors"
 	"io"
 
 	"github.com/windrow-dev/windrow/runtime/component/canon"
@@ -71,20 +72,20 @@ var errProtocol = &httpError{HTTPProtocolError: true}
 
 // httpErrorOf converts an error of a conn.
 func httpErrorOf(err error) *httpError {
-	switch err { //nolint:errorlint // none is wrapped
-	case io.EOF:
+	switch {
+	case errors.Is(err, io.EOF):
 		return &httpError{HTTPResponseIncomplete: true}
-	case errDenied:
+	case errors.Is(err, errDenied):
 		return &httpError{HTTPRequestDenied: true}
-	case errRefused, errUnreachable: // wasmtime does not distinguish them either
+	case errors.Is(err, errRefused), errors.Is(err, errUnreachable): // wasmtime does not distinguish them either
 		return &httpError{ConnectionRefused: true}
-	case errTimeout:
+	case errors.Is(err, errTimeout):
 		return &httpError{ConnectionTimeout: true}
-	case errSocketLimit:
+	case errors.Is(err, errSocketLimit):
 		return &httpError{ConnectionLimitReached: true}
-	case errCertificate:
+	case errors.Is(err, errCertificate):
 		return &httpError{TLSCertificateError: true}
-	case errHandshake:
+	case errors.Is(err, errHandshake):
 		return &httpError{TLSProtocolError: true}
 	}
 	return &httpError{ConnectionTerminated: true}

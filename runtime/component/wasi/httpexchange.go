@@ -26,7 +26,8 @@ func (x *exchange) connect(host string, port uint16, secure bool, options *reque
 	h := x.host
 	by := h.after(options.connect)
 	var err netError
-	switch x.conn, err = h.connect(host, port); {
+	x.conn, err = h.connect(host, port)
+	switch {
 	case err != "":
 		x.conn = &conn{host: h, readErr: err, writeErr: err}
 	case h.isReady(by):
