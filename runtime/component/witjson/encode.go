@@ -1,6 +1,7 @@
 package witjson
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -82,12 +83,16 @@ func (e *encoder) value(v canon.Value) error {
 	return nil
 }
 
+// float never writes a number that looks like an integer. Expressions would compute 3 / 2 as 1, and Python would drop the sign of -0.
 func (e *encoder) float(number any) error {
 	text, err := json.Marshal(number) // the shortest form for its size
 	if err != nil {
 		return invalid("is %v, which JSON cannot represent: return an option or a string instead", number)
 	}
 	e.piece = append(e.piece, text...)
+	if !bytes.ContainsAny(text, ".e") {
+		e.put(".0")
+	}
 	return nil
 }
 

@@ -53,7 +53,8 @@ func TestMapping(t *testing.T) {
 	for typ, cases := range map[*wit.Type]map[string]string{
 		of(wit.U64):                    {"18446744073709551615": "18446744073709551615", "18446744073709551616": refused, "9007199254740993.0": "9007199254740993"},
 		of(wit.S8):                     {"-128": "-128", "128": refused, "1e2": "100", "1.5": refused, `"1"`: refused, "null": refused, "1e999999999": refused},
-		of(wit.F32):                    {"0.1": "0.1", "16777217": "16777216", "-0": "-0", "1e39": refused, `"NaN"`: refused},
+		of(wit.F32):                    {"0.1": "0.1", "16777217": "16777216.0", "-0": "-0.0", "1e39": refused, `"NaN"`: refused},
+		of(wit.F64):                    {"3": "3.0", "1e20": "100000000000000000000.0", "1e21": "1e+21", "1e-7": "1e-7"},
 		of(wit.Char):                   {`"\ud83c\udf81"`: `"🎁"`, `"ab"`: refused, `""`: refused},
 		of(wit.String):                 {`"\\ud800\n\u0001"`: `"\\ud800\n\u0001"`, `"\ud800"`: refused, `"\udc00\ud800"`: refused},
 		wit.ListOf(u8):                 {`"AP8="`: `"AP8="`, `"AP8"`: refused, `[1]`: refused},

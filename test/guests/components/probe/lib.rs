@@ -149,7 +149,7 @@ impl Guest for Probe {
         let mut file = fs::File::create("/tmp/saga").unwrap();
         context::progress("0.5")?;
         let child = durable::spawn(&format!(r#"{{"task": ".divide", "args": [{drawn}, 1]}}"#))?;
-        write!(file, "{}", durable::join(&child, None)? == drawn.to_string()).unwrap();
+        write!(file, "{}", durable::join(&child, None)? == format!("{drawn}.0")).unwrap();
         durable::sleep(1)?;
         let missed = match durable::receive_signal("never", Some(1)) {
             Err(TaskError::Cancelled) => return Err(TaskError::Cancelled),
