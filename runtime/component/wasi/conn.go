@@ -20,7 +20,7 @@ type conn struct {
 	secure bool   // it needs no TLS
 
 	in, out           []byte
-	held              int
+	inHeld, outHeld   int   // out keeps its array, and so its charge, until all of it is sent
 	readErr, writeErr error // readErr follows the bytes in in, and is io.EOF after a normal end
 
 	handshake *deadline // set until the node has answered startTLS
@@ -110,18 +110,16 @@ func (c *conn) receive(w *waitSet) bool {
 	case len(b) == 0:
 		c.readErr = io.EOF
 	default:
-		c.reserve(len(b))
+		c.host.hold(&c.inHeld, len(c.in)+len(b))
 		c.in = append(c.in, b...)
 	}
 	return true
 }
 
-func (c *conn) reserve(more int) { c.host.hold(&c.held, len(c.in)+len(c.out)+more) }
-
 // write buffers bytes, and sends as many as possible.
 func (c *conn) write(b []byte) {
 	if c.writeErr == nil {
-		c.reserve(len(b))
+		c.host.hold(&c.outHeld, max(c.outHeld, len(c.out)+len(b)))
 		c.out = append(c.out, b...)
 		c.send()
 	}
@@ -133,7 +131,7 @@ func (c *conn) send() {
 		answer, code := c.call(abi.OpTrySend, c.out[:offered])
 		if code < 0 {
 			c.out, c.writeErr = nil, errReset
-			return
+			break
 		}
 		sent := int(binary.LittleEndian.Uint32(answer))
 		c.out = c.out[sent:]
@@ -143,6 +141,7 @@ func (c *conn) send() {
 	}
 	if len(c.out) == 0 {
 		c.out = nil // or the empty slice would keep its array
+		c.host.hold(&c.outHeld, 0)
 	}
 }
 
@@ -173,7 +172,8 @@ func (c *conn) closeAfterSending() {
 func (c *conn) close(reason error) {
 	if !c.isClosed() {
 		c.call(abi.OpClose, nil)
-		c.host.hold(&c.held, 0)
+		c.host.hold(&c.inHeld, 0)
+		c.host.hold(&c.outHeld, 0)
 		*c = conn{host: c.host, readErr: reason, writeErr: reason}
 	}
 }

@@ -2,6 +2,8 @@ package wasi
 
 import (
 	"encoding/binary"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -128,5 +130,45 @@ func TestRequest_framingFollowsTheBody(t *testing.T) {
 		if string(peer.sent) != "POST / HTTP/1.1\r\nhost: a\r\n"+want || peer.closed != strings.HasSuffix(steps, "drop") {
 			t.Errorf("%s: sent %q; closed: %v", steps, peer.sent, peer.closed)
 		}
+	}
+}
+
+func liveHeap() int64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+// Each case makes a resource large, and then gets rid of most of its charge.
+func TestResources_keepNoMoreThanIsCharged(t *testing.T) {
+	const large = 4 << 20
+	for name, create := range map[string]func(*Host) any{
+		"deleted fields": func(h *Host) any {
+			f := h.copyFields(slices.Repeat(fieldList{{Name: "a"}}, large/32))
+			_ = f.set("a", nil)
+			return f
+		},
+		"the method of a sent request": func(h *Host) any {
+			future, _ := h.handle(newRequest(h, method{Other: new(strings.Repeat("A", large))}), none[canon.Own[*requestOptions]]())
+			future.exchange.fail(errProtocol)
+			return future
+		},
+		"the end of a write": func(h *Host) any {
+			c, _ := h.connect("a", 1)
+			c.write(make([]byte, large))
+			h.await(eventFunc(func(*waitSet) bool { return len(c.out) <= 2*chunkSize }))
+			h.await(eventFunc(c.receive))
+			return c.out
+		},
+	} {
+		peer := &slowPeer{piece: chunkSize / 4, response: []byte("x")}
+		before := liveHeap()
+		resource := create(NewHost(peer, nil))
+		peer.sent = nil
+		if kept := liveHeap() - before; kept > peer.held+large/4 {
+			t.Errorf("%s: %d bytes are kept, and %d are charged", name, kept, peer.held)
+		}
+		runtime.KeepAlive(resource)
 	}
 }

@@ -22,11 +22,11 @@ type outgoingBody struct {
 	finished       bool
 	err            *httpError
 
-	exchange *exchange // nil before handle
-	method   string
-	head     []byte // until it is sent
-	early    []byte // encoded before handle
-	held     int
+	exchange     *exchange // nil before handle
+	usuallyEmpty bool      // the method is GET or HEAD
+	head         []byte    // until it is sent
+	early        []byte    // encoded before handle
+	held         int
 }
 
 func (b *outgoingBody) openStream() (*outputStream, canon.Failed) {
@@ -40,7 +40,8 @@ func (b *outgoingBody) openStream() (*outputStream, canon.Failed) {
 // attach starts sending.
 func (b *outgoingBody) attach(x *exchange, method string, head []byte) {
 	early := b.early
-	b.exchange, b.method, b.head, b.early = x, method, head, nil
+	b.exchange, b.head, b.early = x, head, nil
+	b.usuallyEmpty = method == "GET" || method == "HEAD"
 	b.host.hold(&b.held, len(head))
 	if len(early) > 0 || b.finished || b.length >= 0 {
 		b.send(early)
@@ -72,18 +73,16 @@ func (b *outgoingBody) send(encoded []byte) {
 	}
 }
 
-func (b *outgoingBody) isUsuallyEmpty() bool { return b.method == "GET" || b.method == "HEAD" }
-
 // chooseFraming returns the header that tells the server where the body ends, if one is missing.
 func (b *outgoingBody) chooseFraming(hasChunks bool) fieldList {
 	switch {
 	case b.length >= 0:
 		return nil
-	case hasChunks, !b.finished && !b.isUsuallyEmpty():
+	case hasChunks, !b.finished && !b.usuallyEmpty:
 		return fieldList{{Name: "transfer-encoding", Value: []byte("chunked")}}
 	}
 	b.length = 0
-	if b.isUsuallyEmpty() {
+	if b.usuallyEmpty {
 		return nil
 	}
 	return fieldList{{Name: "content-length", Value: []byte("0")}}
@@ -156,7 +155,7 @@ func (b *outgoingBody) finish(trailers fieldList) *httpError {
 
 // Drop aborts the request unless it is complete. The server must not take a part of a body for the whole.
 func (b *outgoingBody) Drop() {
-	if b.written == b.length || b.written == 0 && b.isUsuallyEmpty() {
+	if b.written == b.length || b.written == 0 && b.usuallyEmpty {
 		_ = b.finish(nil) // the response reports it
 	} else {
 		b.abort(errProtocol)

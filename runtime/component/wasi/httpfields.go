@@ -167,7 +167,8 @@ func (f *fields) set(name string, values [][]byte) *headerError {
 			return err
 		}
 	}
-	f.list = append(slices.DeleteFunc(f.list, func(old field) bool { return strings.EqualFold(old.Name, name) }), added.list...)
+	kept := slices.DeleteFunc(f.list, func(old field) bool { return strings.EqualFold(old.Name, name) })
+	f.list = slices.Concat(kept, added.list) // in a new array, because the old one is no longer charged
 	f.host.hold(&f.held, f.list.size())
 	return nil
 }
