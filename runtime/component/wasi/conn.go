@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/windrow-dev/windrow/runtime/component/canon"
@@ -15,9 +16,10 @@ import (
 
 // conn is a stream of the guest ABI, with buffers that keep it from blocking. The node checks its address and logs in, as for any other task.
 type conn struct {
-	host   *Host
-	number uint32 // 0 once it is closed
-	secure bool   // it needs no TLS
+	host     *Host
+	number   uint32    // 0 once it is closed
+	secure   bool      // it needs no TLS
+	exchange *exchange // nil for a socket
 
 	in, out           []byte
 	inHeld, outHeld   int   // out keeps its array, and so its charge, until all of it is sent
@@ -35,8 +37,8 @@ var (
 
 // connect blocks until the node has opened a stream.
 func (h *Host) connect(host string, port uint16) (*conn, netError) {
-	h.advance()
-	if len(h.conns) == abi.MaxStreams {
+	if !h.makeRoom() {
+		h.explain(fmt.Appendf(nil, "an attempt can have at most %d open sockets and requests: finish or drop some before you start more", abi.MaxStreams))
 		return nil, errSocketLimit
 	}
 	request, _ := json.Marshal(map[string]any{"host": host, "port": port}) // strings and numbers cannot fail
@@ -58,6 +60,33 @@ func (h *Host) connect(host string, port uint16) (*conn, netError) {
 		return nil, errReset
 	}
 	return nil, errDenied
+}
+
+// roomPatience is how long makeRoom waits for a response.
+const roomPatience = 30 * time.Second
+
+// makeRoom reports whether another stream can be opened. If all are in use, it waits until it has received a whole response.
+// Programs start many requests at once, and those with a garbage collector leave responses unread.
+func (h *Host) makeRoom() bool {
+	hasRoom := func() bool { return len(h.conns) < abi.MaxStreams || slices.ContainsFunc(h.conns, (*conn).isClosed) }
+	h.advance()
+	if hasRoom() {
+		return true
+	}
+	limit := h.after(canon.Some(uint64(roomPatience)))
+	h.await(eventFunc(func(w *waitSet) bool {
+		oneMayClose := false
+		for _, c := range h.conns {
+			if c.lingers || c.exchange != nil && c.exchange.readAhead(w) {
+				oneMayClose = true
+			}
+			if hasRoom() {
+				break
+			}
+		}
+		return hasRoom() || !oneMayClose || limit.ready(w)
+	}))
+	return hasRoom()
 }
 
 func (c *conn) call(op int32, arg []byte) ([]byte, int64) {

@@ -49,11 +49,13 @@ func newRequest(h *Host, m method) canon.Own[*outgoingRequest] {
 	return canon.Own[*outgoingRequest]{Value: r}
 }
 
-// get returns the body of a response, followed by its error.
-func get(t *testing.T, response string, piece int) (text string) {
-	peer := &slowPeer{piece: piece, response: []byte(response)}
-	h := NewHost(peer, nil)
+func startGet(h *Host) *futureResponse {
 	future, _ := h.handle(newRequest(h, method{Get: true}), none[canon.Own[*requestOptions]]())
+	return future
+}
+
+// readBody returns the body of a response, followed by its error.
+func readBody(h *Host, future *futureResponse) (text string) {
 	in := &inputStream{stream: stream{host: h}, source: future.exchange}
 	b, err := in.blockingRead(chunkSize)
 	for ; err == nil; b, err = in.blockingRead(chunkSize) {
@@ -63,6 +65,13 @@ func get(t *testing.T, response string, piece int) (text string) {
 		text += " " + err.LastOperationFailed.cause.Error()
 	}
 	future.Drop()
+	return text
+}
+
+func get(t *testing.T, response string, piece int) string {
+	peer := &slowPeer{piece: piece, response: []byte(response)}
+	h := NewHost(peer, nil)
+	text := readBody(h, startGet(h))
 	h.await(eventFunc(func(*waitSet) bool { return h.unsent() == 0 }))
 	if peer.held != 0 || !peer.closed {
 		t.Errorf("%d bytes are still held; closed: %v", peer.held, peer.closed)
@@ -89,6 +98,59 @@ func TestResponse_isCompleteOrFails(t *testing.T) {
 		if got := get(t, response, 1); got != want {
 			t.Errorf("%q: got %q, want %q", response, got, want)
 		}
+	}
+}
+
+// slowServer is a System with a slowPeer for each stream, which all send the same response.
+type slowServer struct {
+	slowPeer
+	streams []slowPeer
+}
+
+func (*slowServer) MonotonicClock() int64 { return 0 }
+
+func (s *slowServer) Call(op int32, arg []byte) (answer []byte, code int64) {
+	switch op {
+	case abi.OpConnect:
+		s.streams = append(s.streams, s.slowPeer)
+		return []byte{byte(len(s.streams)), 0, 0, 0, abi.StreamSecure, 0, 0, 0}, 0
+	case abi.OpPoll, abi.OpLog:
+		return nil, 0
+	}
+	return s.streams[arg[0]-1].Call(op, arg)
+}
+
+func TestRequests_canOutnumberTheStreams(t *testing.T) {
+	for response, want := range responses {
+		server := &slowServer{slowPeer: slowPeer{piece: 7, response: []byte(response)}}
+		h := NewHost(server, nil)
+		var futures []*futureResponse
+		for range 3 * abi.MaxStreams {
+			futures = append(futures, startGet(h))
+		}
+		for i, future := range futures {
+			if got := readBody(h, future); got != want {
+				t.Fatalf("%q, request %d: got %q, want %q", response, i, got, want)
+			}
+		}
+		if server.held != 0 {
+			t.Errorf("%q: %d bytes are still held", response, server.held)
+		}
+	}
+}
+
+func TestRequests_withLargeResponsesKeepTheirStreams(t *testing.T) {
+	body := strings.Repeat("abc", maxReadAhead/2)
+	h := NewHost(&slowServer{slowPeer: slowPeer{piece: chunkSize, response: []byte(okLine + "\r\n" + body)}}, nil)
+	first := startGet(h)
+	for range abi.MaxStreams - 1 {
+		startGet(h)
+	}
+	if got := readBody(h, startGet(h)); got != " ConnectionLimitReached" {
+		t.Errorf("one too many: got %.80q", got)
+	}
+	if got := readBody(h, first); got != body {
+		t.Errorf("the first has %d bytes, want %d", len(got), len(body))
 	}
 }
 

@@ -1,18 +1,20 @@
 package wasi
 
 import (
+	"bytes"
 	"errors"
 	"io"
 
 	"github.com/windrow-dev/windrow/runtime/component/canon"
 )
 
-// exchange is one request with its response. It reads only when the guest asks, so a body of any size needs one buffer.
+// exchange is one request with its response. It normally reads only when the guest asks, so a body of any size needs one buffer.
 type exchange struct {
 	host     *Host
 	conn     *conn
 	request  *outgoingBody
 	response responseParser
+	ahead    bytes.Buffer // content that precedes the rest of the response, and its error; see readAhead
 	err      *httpError
 	held     int
 
@@ -35,6 +37,7 @@ func (x *exchange) connect(host string, port uint16, secure bool, options *reque
 	case secure && !x.conn.secure:
 		x.conn.startTLS(by)
 	}
+	x.conn.exchange = x
 	x.firstByte = h.after(options.firstByte)
 }
 
@@ -60,7 +63,7 @@ func (x *exchange) readUntil(w *waitSet, goal func() bool) bool {
 		}
 		var err *httpError
 		c.in, err = x.response.parse(c.in)
-		x.host.hold(&x.held, x.response.fieldBytes)
+		x.host.hold(&x.held, x.response.fieldBytes+x.ahead.Cap())
 		switch {
 		case err != nil:
 			x.fail(err)
@@ -101,13 +104,36 @@ func (x *exchange) headReady(w *waitSet) bool {
 	return x.readUntil(w, x.response.hasHead)
 }
 
-// ready and Read make the exchange the source of the response's body.
-func (x *exchange) ready(w *waitSet) bool {
+func (x *exchange) contentReady(w *waitSet) bool {
 	return x.readUntil(w, func() bool { return x.response.available(x.conn.in) > 0 })
 }
 
+// maxReadAhead is the size in bytes above which a body keeps its stream until the guest reads it.
+const maxReadAhead = 1 << 20
+
+// readAhead buffers what has arrived of the response, to free its stream. It returns false if that cannot succeed without the guest.
+func (x *exchange) readAhead(w *waitSet) bool {
+	if !x.request.finished {
+		return false
+	}
+	for x.contentReady(w) && x.err == nil && x.response.state != complete {
+		n := x.response.available(x.conn.in)
+		if x.ahead.Len()+n > maxReadAhead {
+			return false
+		}
+		x.ahead.Write(x.conn.in[:n])
+		x.conn.in = x.response.consume(x.conn.in, n)
+	}
+	return true
+}
+
+// ready and Read make the exchange the source of the response's body.
+func (x *exchange) ready(w *waitSet) bool { return x.ahead.Len() > 0 || x.contentReady(w) }
+
 func (x *exchange) Read(p []byte) (int, error) {
 	switch {
+	case x.ahead.Len() > 0:
+		return x.ahead.Read(p)
 	case x.err != nil:
 		return 0, x.err
 	case x.response.state == complete:
@@ -120,7 +146,7 @@ func (x *exchange) Read(p []byte) (int, error) {
 
 // trailersReady skips the rest of the body.
 func (x *exchange) trailersReady(w *waitSet) bool {
-	for x.ready(w) {
+	for x.contentReady(w) {
 		if x.err != nil || x.response.state == complete {
 			return true
 		}
@@ -131,7 +157,7 @@ func (x *exchange) trailersReady(w *waitSet) bool {
 
 // abandon ends an exchange whose response the guest can no longer read. A finished request is still sent.
 func (x *exchange) abandon() {
-	x.response = responseParser{state: complete}
+	x.response, x.ahead = responseParser{state: complete}, bytes.Buffer{}
 	x.host.hold(&x.held, 0)
 	x.request.send(nil)
 	x.closeIfDone()
