@@ -82,6 +82,10 @@ func (m *manifest) complete(p *Program) error {
 			if !slices.Contains(declarable, field) {
 				return fmt.Errorf("task %q of the manifest has the field %.100q: use only %s", name, field, strings.Join(declarable, ", "))
 			}
+			if (field == "on_retry" || field == "on_failure") && p.isTypedTask(value) {
+				return fmt.Errorf("task %q of the manifest: %s: a handler receives arbitrary JSON, which no WIT function accepts: "+
+					"use .main, which reads it from stdin", name, field)
+			}
 			tasks[name][field] = value
 		}
 	}
@@ -91,4 +95,10 @@ func (m *manifest) complete(p *Program) error {
 		m.Tasks = append(m.Tasks, tasks[name])
 	}
 	return nil
+}
+
+// isTypedTask reports whether a JSON string such as ".alert" refers to an exported function.
+func (p *Program) isTypedTask(reference json.RawMessage) bool {
+	var name string
+	return json.Unmarshal(reference, &name) == nil && p.Tasks[strings.TrimPrefix(name, ".")] != nil
 }

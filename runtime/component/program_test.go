@@ -9,6 +9,7 @@ import (
 	"github.com/windrow-dev/windrow/internal/peakmem"
 	"github.com/windrow-dev/windrow/runtime/component/canon"
 	"github.com/windrow-dev/windrow/runtime/component/fuse"
+	"github.com/windrow-dev/windrow/runtime/component/wit"
 	"github.com/windrow-dev/windrow/runtime/module"
 	"github.com/windrow-dev/windrow/runtime/wasm"
 	"github.com/windrow-dev/windrow/test/guests"
@@ -56,15 +57,17 @@ func TestBuild_lateSegmentsAllowAnImage(t *testing.T) {
 }
 
 func TestManifest_refusesMistakes(t *testing.T) {
+	program := &Program{Main: &canon.Export{}, Tasks: map[string]*canon.Export{"warn": {Type: wit.Func{Params: wit.New(wit.Record)}}}}
 	for text, want := range map[string]string{
-		`{"tasks": [{"name": "other"}]}`:                  "exports only main",
-		`{"tasks": [{"name": "main"}, {"name": "main"}]}`: "twice",
-		`{"tasks": [{"name": "main", "params": {}}]}`:     `the field "params"`,
-		`{"workflow": []}`:                                "unknown field",
-		`{} {}`:                                           "text after",
+		`{"tasks": [{"name": "other"}]}`:                     "exports only main",
+		`{"tasks": [{"name": "main"}, {"name": "main"}]}`:    "twice",
+		`{"tasks": [{"name": "main", "params": {}}]}`:        `the field "params"`,
+		`{"tasks": [{"name": "main", "on_retry": ".warn"}]}`: "use .main",
+		`{"workflow": []}`:                                   "unknown field",
+		`{} {}`:                                              "text after",
 	} {
 		var m manifest
-		if err := errors.Join(m.read([]byte(text)), m.complete(&Program{Main: &canon.Export{}})); err == nil || !strings.Contains(err.Error(), want) {
+		if err := errors.Join(m.read([]byte(text)), m.complete(program)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
