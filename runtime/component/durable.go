@@ -31,13 +31,18 @@ type waitRequest struct {
 	Send      *frame.Signal `json:"send,omitempty"`
 }
 
+// childRun is a run that a wait has asked for.
+type childRun struct {
+	ID, State string
+	Result    json.RawMessage
+	Error     *childFailure
+}
+
+func (run childRun) hasEnded() bool { return run.State != "queued" && run.State != "running" }
+
 // resumption says what has ended a wait.
 type resumption struct {
-	Runs []struct {
-		ID, State string
-		Result    json.RawMessage
-		Error     *childFailure
-	}
+	Runs      []childRun
 	Signal    *frame.Signal
 	Cancelled bool
 	Refused   *struct{ Message string }
@@ -66,6 +71,11 @@ func (r *Runner) wait(request waitRequest, timeout canon.Option[milliseconds]) (
 		r.sandbox.Call(abi.OpOutput, []byte("[]")) // no stack, which needs files and lines. It ends this copy of the task
 	}
 	r.info.Attempt = envelope.Attempt
+	for _, run := range envelope.Resume.Runs {
+		if _, known := r.unread[run.ID]; run.hasEnded() && !known {
+			r.unread[run.ID] = run
+		}
+	}
 	switch resume := &envelope.Resume; {
 	case resume.Cancelled && !r.cancelled:
 		r.cancelled = true
@@ -83,20 +93,19 @@ func (r *Runner) pause(request waitRequest, duration milliseconds) *taskError {
 }
 
 func (r *Runner) join(id string, timeout canon.Option[milliseconds]) (string, *taskError) {
-	resume, err := r.wait(waitRequest{Runs: []string{id}}, timeout)
-	if err != nil {
+	id = strings.ToLower(id)
+	if _, err := r.wait(waitRequest{Runs: []string{id}}, timeout); err != nil {
 		return "", err
 	}
-	for _, run := range resume.Runs {
-		switch {
-		case !strings.EqualFold(run.ID, id), run.State == "queued", run.State == "running":
-		case run.State == "success":
-			return cmp.Or(string(run.Result), "null"), nil
-		default:
-			return "", &taskError{ChildFailed: cmp.Or(run.Error, &childFailure{run.State, "the run is " + run.State})}
-		}
+	run, ended := r.unread[id]
+	delete(r.unread, id)
+	switch {
+	case !ended:
+		return "", &taskError{TimedOut: true}
+	case run.State == "success":
+		return cmp.Or(string(run.Result), "null"), nil
 	}
-	return "", &taskError{TimedOut: true}
+	return "", &taskError{ChildFailed: cmp.Or(run.Error, &childFailure{run.State, "the run is " + run.State})}
 }
 
 func (r *Runner) receiveSignal(name string, timeout canon.Option[milliseconds]) (string, *taskError) {

@@ -32,6 +32,9 @@ type Runner struct {
 
 	info      TaskInfo
 	cancelled bool // a wait has reported it
+	// unread has the runs that had ended at a join which returned something else. The cluster no longer keeps them for this task.
+	// They come from the record, whose size is limited.
+	unread map[string]childRun
 }
 
 // NewRunner returns a runner for a program.
@@ -61,7 +64,7 @@ func (r *Runner) Imports() (map[string]func(stack []uint64), error) {
 
 // Reset begins an attempt, in a new instance or from the image.
 func (r *Runner) Reset(fromImage bool) {
-	r.info, r.cancelled = TaskInfo{}, false
+	r.info, r.cancelled, r.unread = TaskInfo{}, false, map[string]childRun{}
 	r.system.Reset()
 	r.instance.Reset(fromImage)
 }
