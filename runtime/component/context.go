@@ -51,7 +51,7 @@ func (r *Runner) addContext(all canon.Functions) {
 		"current":  r.current,
 		"progress": r.progress,
 		"retry":    r.retry,
-		"secret":   func(name string) (string, *taskError) { return r.call(abi.OpSecret, []byte(name)) },
+		"secret":   r.secret,
 	})
 }
 
@@ -76,6 +76,14 @@ func (r *Runner) progress(value string) *taskError {
 	}
 	_, err := r.call(abi.OpProgress, []byte(value))
 	return err
+}
+
+func (r *Runner) secret(name string) (string, *taskError) {
+	value, err := r.call(abi.OpSecret, []byte(name))
+	if err != nil { // the node's advice is for the SDKs
+		*err.Rejected += ". A component declares its secrets with windrow push --secret NAME"
+	}
+	return value, err
 }
 
 func (r *Runner) retry(message string, after canon.Option[milliseconds]) {

@@ -164,7 +164,7 @@ func checkAccess(t *testing.T, c *windrow.Client) {
 	checkCalls(t, c, []callCase{
 		{"probe.fetch", `false, "api", "/", 0`, "no_connection"},
 		{"probe.talk", `"shop.example:80"` + rawGet, "no_connection"},
-		{"probe.secret_length", `"key"`, "rejected: "},
+		{"probe.secret_length", `"key"`, "windrow push --secret NAME"},
 	}...)
 
 	withConnection := pushComponent(t, c, "probe", windrow.AllowConnections("api"), windrow.AllowSecrets("key"))
