@@ -70,7 +70,7 @@ func (e *streamError) Error() string { return canon.CaseName(e) }
 // stream holds what both directions have in common.
 type stream struct {
 	host    *Host
-	failed  bool   // a failure is reported once, and the stream is closed from then on
+	closed  bool   // by its end, or by a failure, which is reported once
 	release func() // optional
 }
 
@@ -83,10 +83,11 @@ func (s *stream) Drop() {
 
 func (s *stream) report(err error) *streamError {
 	switch {
-	case s.failed, errors.Is(err, io.EOF):
+	case s.closed, errors.Is(err, io.EOF):
+		s.closed = true
 		return &streamError{Closed: true}
 	case err != nil:
-		s.failed = true
+		s.closed = true
 		return &streamError{LastOperationFailed: &ioError{cause: err}}
 	}
 	return nil
@@ -117,7 +118,7 @@ func (h *Host) newInputStream(r io.Reader, release func()) *inputStream {
 
 func (s *inputStream) read(limit uint64) ([]byte, *streamError) {
 	h := s.host
-	if s.failed || !h.isReady(s.source) {
+	if s.closed || !h.isReady(s.source) {
 		return nil, s.report(nil)
 	}
 	buffer := h.readBuffer(limit)
