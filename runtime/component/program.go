@@ -56,12 +56,22 @@ func Build(b []byte, limits module.Limits) (*Built, error) {
 
 // demangleNames makes stack traces readable. Rust leaves its symbols mangled.
 func demangleNames(m *wasm.Module) {
-	const maxLengthExponent = 8
 	names := m.FunctionNames()
 	for index, name := range names {
-		names[index] = strings.ToValidUTF8(demangle.Filter(name, demangle.NoParams, demangle.MaxLength(maxLengthExponent)), "")
+		names[index] = demangled(name)
 	}
 	m.SetFunctionNames(names)
+}
+
+func demangled(symbol string) string {
+	const (
+		maxSymbol         = 2 << 10 // in bytes, because the work can grow with the square of the length
+		maxLengthExponent = 8
+	)
+	if len(symbol) > maxSymbol {
+		return symbol
+	}
+	return strings.ToValidUTF8(demangle.Filter(symbol, demangle.NoParams, demangle.MaxLength(maxLengthExponent)), "")
 }
 
 func refuse(code, format string, args ...any) error {

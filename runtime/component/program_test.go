@@ -56,6 +56,15 @@ func TestBuild_lateSegmentsAllowAnImage(t *testing.T) {
 	}
 }
 
+func TestDemangled_skipsHugeSymbols(t *testing.T) {
+	huge := "_Z1fI" + strings.Repeat("P", 5000) + "iEvv"
+	for symbol, want := range map[string]string{"_RNvC4shop5price": "shop::price", huge: huge} {
+		if got := demangled(symbol); got != want {
+			t.Errorf("got %.40s, want %.40s", got, want)
+		}
+	}
+}
+
 func TestManifest_refusesMistakes(t *testing.T) {
 	program := &Program{Main: &canon.Export{}, Tasks: map[string]*canon.Export{"warn": {Type: wit.Func{Params: wit.New(wit.Record)}}}}
 	for text, want := range map[string]string{

@@ -46,6 +46,17 @@ func (t *Type) layOut() {
 	}
 }
 
+// layOutTree lays out an optional type after its parts.
+func (t *Type) layOutTree() {
+	if t == nil {
+		return
+	}
+	for _, f := range t.Fields {
+		f.Type.layOutTree()
+	}
+	t.layOut()
+}
+
 func scalar(size uint32, core byte) Layout {
 	return Layout{Size: size, Align: size, Width: size, Flat: wasm.Types(core)}
 }

@@ -110,16 +110,6 @@ func HandleOf(kind Kind, resource string) *Type {
 	return t
 }
 
-// UnmarshalJSON restores the layout, too.
-func (t *Type) UnmarshalJSON(b []byte) error {
-	type plain Type
-	if err := json.Unmarshal(b, (*plain)(t)); err != nil {
-		return err
-	}
-	t.layOut()
-	return nil
-}
-
 // Element returns the type of a list's elements.
 func (t *Type) Element() *Type { return t.Fields[0].Type }
 
@@ -145,6 +135,17 @@ func (t *Type) Matches(other *Type) bool {
 type Func struct {
 	Params *Type // a record, which can be empty
 	Result *Type // optional
+}
+
+// UnmarshalJSON restores the layouts, too. Such a method on Type would scan the text again at each level.
+func (f *Func) UnmarshalJSON(b []byte) error {
+	type plain Func
+	if err := json.Unmarshal(b, (*plain)(f)); err != nil {
+		return err
+	}
+	f.Params.layOutTree()
+	f.Result.layOutTree()
+	return nil
 }
 
 // Contains reports whether a parameter or the result contains a type that matches.
