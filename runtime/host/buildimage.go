@@ -274,7 +274,7 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 	err = use(p)
 	exited()
 	_ = p.Kill() // it has nothing more to do
-	state, _ := p.Wait()
+	_, _ = p.Wait()
 	watchers.Wait()
 	_, refused := errors.AsType[refusal](err)
 	switch {
@@ -286,10 +286,7 @@ func (c *compiler) withChild(b *imageBuild, use func(*proc) error) error {
 		return ErrClosed
 	}
 	b.crashed = !errors.Is(err, errStaleCode)
-	switch {
-	case hitGuardPage(state):
-		return refusal(queue.ErrTrap + ": " + outOfBounds)
-	case outOfMemory(said):
+	if outOfMemory(said) {
 		return refusal("importing the module needs too much memory")
 	}
 	return fmt.Errorf("import the module: %w: %s", err, firstLine(said))

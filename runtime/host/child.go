@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	"github.com/windrow-dev/windrow/sdk/abi"
 )
@@ -215,19 +214,6 @@ type exitEvent struct {
 	said  []byte
 }
 
-// outOfBounds is wazero's message for the trap that guard pages replace.
-const outOfBounds = "out of bounds memory access"
-
-// hitGuardPage reports whether a sandbox has ended because its guest accessed memory out of bounds. Go handles SIGSEGV in all
-// sandboxes without guard pages.
-func hitGuardPage(state *os.ProcessState) bool {
-	if state == nil {
-		return false
-	}
-	status, _ := state.Sys().(syscall.WaitStatus)
-	return status.Signaled() && status.Signal() == syscall.SIGSEGV
-}
-
 // why explains the end of a child that the host did not kill.
 func (e exitEvent) why() (errType, message string) {
 	switch {
@@ -239,8 +225,6 @@ func (e exitEvent) why() (errType, message string) {
 		return errOutOfMemory, "the sandbox exceeded its memory limit: raise it with the option memory"
 	case e.werr != nil:
 		return errCrashed, e.werr.Error()
-	case hitGuardPage(e.state):
-		return queue.ErrTrap, outOfBounds
 	case len(e.said) > 0:
 		return errCrashed, fmt.Sprintf("the sandbox exited with %s: %s", e.state, firstLine(e.said))
 	}

@@ -11,6 +11,31 @@ import (
 	"github.com/windrow-dev/windrow/runtime/source"
 )
 
+const outOfBounds = "out of bounds memory access"
+
+// A sandbox sends results in batches. If a bad address ended it, the attempts before that one would run again.
+func TestAccessOutOfBounds_hasAStackAndRepeatsNothing(t *testing.T) {
+	h := newHost(t, func(c *Config) { c.Concurrency = 1 })
+	m := guest(t, "acts", KindCommand)
+	var results []<-chan Result
+	for i := range 500 {
+		a := attempt(m, either(i%5 == 4, "bounds", "count"))
+		a.OnRestart = func() { t.Errorf("attempt %d starts again", i) }
+		results = append(results, submit(h, a))
+	}
+	for i, result := range results {
+		o := await(t, result).Outcome
+		if o.OK == (i%5 == 4) || !o.OK && !isOutOfBounds(o) {
+			t.Errorf("attempt %d: got %s %+v", i, o.Result, o.Error)
+		}
+	}
+}
+
+// isOutOfBounds also demands a stack trace, which only a sandbox that has survived can send.
+func isOutOfBounds(o queue.Outcome) bool {
+	return o.Error.Type == queue.ErrTrap && o.Error.Message == outOfBounds && o.Error.Trace != ""
+}
+
 // It holds with bounds checks and with guard pages. Package sandbox tries each instruction.
 func TestPython_accessOutOfBoundsIsATrap(t *testing.T) {
 	h := newLanguageHost(t)
@@ -41,10 +66,13 @@ func TestPython_accessOutOfBoundsIsATrap(t *testing.T) {
 	} {
 		for _, write := range []bool{false, true} {
 			touch(1, grow, false) // the next attempt follows a reset
-			if o := touch(c.size, c.grow, write); o.OK != c.ok || !o.OK && (o.Error.Type != queue.ErrTrap || o.Error.Message != outOfBounds) {
+			if o := touch(c.size, c.grow, write); o.OK != c.ok || !o.OK && !isOutOfBounds(o) {
 				t.Errorf("%+v, write %t: got %s %+v", c, write, o.Result, o.Error)
 			}
 		}
+	}
+	if o := run(t, h, call(m, "touch_in_thread", `{"args":[2147483648]}`)); o.OK || !isOutOfBounds(o) {
+		t.Errorf("in a thread: got %s %+v", o.Result, o.Error)
 	}
 	err = h.Compile(t.Context(), hostileModule(t, library{}, 1, "ctypes.c_char.from_address(-1).value"))
 	if !IsModuleFault(err) || !strings.Contains(err.Error(), outOfBounds) {

@@ -27,8 +27,7 @@ import (
 // memory and minutes. So the process has hard limits, and its parent a time
 // limit.
 func CompileMain(skip ...string) int {
-	// Other modules keep their checks: many get a new instance for each attempt, which guard pages would make slower.
-	guarded := isRuntimeCode(os.Args) && canGuard(skip)
+	guarded := canGuard(skip)
 	hardenCompilerBeforeLoad(skip, frame.FDCompileEnd)
 	answers := newParentWriter(os.NewFile(frame.FDFromChild, "answers"))
 	if err := compile(skip, guarded); err != nil {

@@ -43,27 +43,18 @@ func FuzzEngine(f *testing.F) {
 				t.Fatal(err)
 			}
 			got := instanceOf(t, wasm, m)
-			for i := 0; i < 8 && sameCall(t, want, got, m.Guarded(), fmt.Sprint(i%functions), uint64(g.number())); i++ {
+			for i := range 8 {
+				compareCall(t, want, got, m.Guarded(), fmt.Sprint(i%functions), uint64(g.number()))
 			}
 			_ = got.Close(t.Context())
 		}
 	})
 }
 
-// sameCall compares a call in two instances, and reports whether they can be compared again.
-func sameCall(t *testing.T, want, got api.Module, guarded bool, name string, arg uint64) bool {
+// compareCall compares a call in two instances.
+func compareCall(t *testing.T, want, got api.Module, guarded bool, name string, arg uint64) {
 	t.Helper()
 	wantResult, wantErr := want.ExportedFunction(name).Call(t.Context(), arg)
-	if guarded && wantErr != nil {
-		// A load can move behind the check for another trap, so any trap will do.
-		if hitsGuard(t, got.ExportedFunction(name), arg) {
-			return false
-		}
-		if _, err := got.ExportedFunction(name).Call(t.Context(), arg); err == nil {
-			t.Fatalf("function %s: no trap instead of %v", name, wantErr)
-		}
-		return false
-	}
 	result, err := got.ExportedFunction(name).Call(t.Context(), arg)
 	firstLine := func(err error) string { line, _, _ := strings.Cut(fmt.Sprint(err), "\n"); return line }
 	if !slices.Equal(result, wantResult) || firstLine(err) != firstLine(wantErr) {
@@ -73,7 +64,6 @@ func sameCall(t *testing.T, want, got api.Module, guarded bool, name string, arg
 	if !bytes.Equal(all(got), all(want)) || got.ExportedGlobal("g").Get() != want.ExportedGlobal("g").Get() {
 		t.Fatalf("function %s, guarded %t: the memory or the global differs", name, guarded)
 	}
-	return true
 }
 
 // generator writes programs that always end. They have much of what our patches change: branches, addresses and traps.

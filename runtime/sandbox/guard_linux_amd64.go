@@ -3,7 +3,6 @@ package sandbox
 import (
 	"fmt"
 	"slices"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,7 +15,7 @@ const (
 	guardBelow = 2 << 30
 )
 
-// canGuard reports whether language runtimes can do without bounds checks. Compile children and run children must
+// canGuard reports whether guests can do without bounds checks. Compile children and run children must
 // get the same answer, so they ask before they limit their address space. If they differ, the code is compiled again.
 func canGuard(skip []string) bool {
 	if !Patched() || slices.Contains(skip, SkipGuardPages) {
@@ -37,32 +36,29 @@ func (r *region) guard() error {
 	if err != nil {
 		return fmt.Errorf("reserve guard pages: %w", err)
 	}
-	r.bytes, r.guarded = space[guardBelow:][:len(r.bytes):len(r.bytes)], true
+	r.bytes, r.guarded = space[guardBelow:][:len(r.bytes)], true
 	return nil
 }
 
-// dieOnFault lets an access to a guard page end the process with SIGSEGV. Go's handler would run on the guest's stack.
-func dieOnFault() error {
-	var action [4]uint64 // the default
-	if _, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGSEGV), uintptr(unsafe.Pointer(&action)), 0, 8, 0, 0); errno != 0 {
-		return fmt.Errorf("remove the handler for SIGSEGV: %w", errno)
-	}
-	return nil
-}
-
-// expose makes exactly the first bytes of a guarded memory accessible. The others keep their content.
+// expose makes exactly the first bytes of a guarded memory accessible. The others keep their content. Instances of the same
+// size follow each other without a system call, which would take as long as a tiny attempt.
 func (r *region) expose(size int64) {
-	if r.guarded {
-		protect(r.bytes[size:], unix.PROT_NONE)
-		protect(r.bytes[:size], unix.PROT_READ|unix.PROT_WRITE)
+	switch {
+	case !r.guarded:
+		return
+	case size > r.exposed:
+		protect(r.bytes[r.exposed:size], unix.PROT_READ|unix.PROT_WRITE)
+	case size < r.exposed:
+		protect(r.bytes[size:r.exposed], unix.PROT_NONE)
 	}
+	r.exposed = size
 }
 
 // releaseFiles returns blocks without files to the kernel.
 func (r *region) releaseFiles(from, to int64) { _ = unix.Madvise(r.files[from:to], unix.MADV_DONTNEED) } // they are zero anyway
 
 func protect(part []byte, access int) {
-	if err := unix.Mprotect(part, access); err != nil && len(part) > 0 {
+	if err := unix.Mprotect(part, access); err != nil {
 		panic(fmt.Errorf("protect the memory: %w", err)) // the guest must not continue
 	}
 }

@@ -2,21 +2,17 @@ package sandbox
 
 import (
 	"encoding/binary"
-	"errors"
 	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"runtime"
-	"runtime/debug"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
-	"golang.org/x/sys/unix"
 )
 
 var thorough = flag.Bool("thorough", false, "try all accesses in TestGuard, and many programs in FuzzEngine")
@@ -58,35 +54,11 @@ func instanceOf(t testing.TB, wasm string, m *memory) api.Module {
 	return mod
 }
 
-// hitsGuard calls a function of a guest in a copy of this process, and reports whether that ends with SIGSEGV.
+// hitsGuard calls a function of a guest, and reports whether it traps because of an access out of bounds.
 func hitsGuard(t testing.TB, f api.Function, args ...uint64) bool {
 	t.Helper()
-	ctx := t.Context()
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the copy has no other threads
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	runtime.Gosched()
-	pid, _, errno := unix.RawSyscall(unix.SYS_CLONE, uintptr(unix.SIGCHLD), 0, 0)
-	if errno != 0 {
-		t.Fatal(errno)
-	}
-	if pid == 0 {
-		_ = dieOnFault()
-		_, _, _ = unix.RawSyscall(unix.SYS_PRCTL, unix.PR_SET_DUMPABLE, 0, 0)
-		_ = f.CallWithStack(ctx, args)
-		_, _, _ = unix.RawSyscall(unix.SYS_EXIT_GROUP, 0, 0, 0)
-	}
-	// Rarely, the copy waits for a lock of Go's runtime that another thread had. Then another one tries.
-	stuck := time.AfterFunc(time.Second, func() { _ = unix.Kill(int(pid), unix.SIGKILL) })
-	var status unix.WaitStatus
-	for _, err := unix.Wait4(int(pid), &status, 0, nil); errors.Is(err, unix.EINTR); {
-		_, err = unix.Wait4(int(pid), &status, 0, nil)
-	}
-	stuck.Stop()
-	if status.Signal() == unix.SIGKILL {
-		return hitsGuard(t, f, args...)
-	}
-	return status.Signal() == unix.SIGSEGV
+	_, err := f.Call(t.Context(), args...)
+	return err != nil && strings.Contains(err.Error(), "out of bounds memory access")
 }
 
 // access is an instruction that loads or stores.
@@ -190,6 +162,8 @@ func TestGuard_exactlyTheAccessesOutOfBoundsFault(t *testing.T) {
 		{"grown", func() { mod.Memory().Grow(2) }, 2 * wasmPage},
 		{"reset, with a file", func() { m.shrink(mod.Memory(), wasmPage); m.block(m.take())[0] = 1 }, wasmPage},
 		{"refused to grow", func() { mod.Memory().Grow(3) }, wasmPage},
+		{"a new instance", func() { _ = m.begin(8 * wasmPage); mod = instanceOf(t, handmade(0, bodies...), m) }, 0},
+		{"grown beyond the first limit", func() { mod.Memory().Grow(5) }, 5 * wasmPage},
 	} {
 		step.change()
 		for i, p := range probes {
@@ -211,6 +185,56 @@ func TestGuard_ignoresTheUpperHalfOfARegister(t *testing.T) {
 			t.Errorf("%x does not fault", a.opcode)
 		}
 	}
+}
+
+func TestGuard_trapEqualsThatOfABoundsCheck(t *testing.T) {
+	needGuard(t)
+	const address = "\x20\x00\xa7"
+	for name, code := range map[string]string{
+		"a load":                   address + "\x29\x00\x00",
+		"only the low half counts": address + "\x29\x00\x00\xa7\xad",
+		"only the low byte counts": address + "\x29\x00\x00\xc2",
+		"select takes the other":   address + "\x2b\x00\x00" + "\x20\x00\xbf" + "\x20\x00\x50" + "\x1b\xbd",
+		"before a division by 0":   "\x20\x00" + address + "\x29\x00\x00" + "\x20\x00\x42\x00\x7f\x1a" + "\x7c",
+		// The global counts 5,000 calls of this function.
+		"after the stack has grown": "\x23\x00\x42\x01\x7c\x24\x00" + "\x23\x00\x42" + sleb(5000) + "\x54\x04\x40\x20\x00\x10\x01\x1a\x0b" + address + "\x29\x00\x00",
+	} {
+		var traps []string
+		for _, m := range []*memory{{}, guardedMemory(t)} {
+			if err := m.begin(wasmPage); err != nil {
+				t.Fatal(err)
+			}
+			mod := instanceOf(t, handmade(1, "\x00\x20\x00\x10\x01", "\x00"+code), m)
+			_, err := mod.ExportedFunction("0").Call(t.Context(), wasmPage-4)
+			traps = append(traps, fmt.Sprint(err))
+		}
+		if traps[1] != traps[0] || !strings.Contains(traps[0], "out of bounds memory access\nwasm stack trace") {
+			t.Errorf("%s: got %s\nwant %s", name, traps[1], traps[0])
+		}
+	}
+}
+
+// Guests fault on several threads, while Go's own faults remain panics, and its collector interrupts both.
+func TestGuard_tellsFaultsApart(t *testing.T) {
+	needGuard(t)
+	panics := func(p *byte) (did bool) {
+		defer func() { did = recover() != nil }()
+		*p = 1
+		return false
+	}
+	var all sync.WaitGroup
+	for range 4 {
+		load := instanceOf(t, handmade(1, "\x00\x20\x00\xa7\x29\x00\x00"), guardedMemory(t)).ExportedFunction("0")
+		all.Go(func() {
+			for range 5000 {
+				if !hitsGuard(t, load, wasmPage) || hitsGuard(t, load, 0) || !panics(nil) {
+					t.Error("a fault has the wrong effect")
+					return
+				}
+			}
+		})
+	}
+	all.Wait()
 }
 
 func TestGuard_codeWithoutChecksRefusesOtherMemories(t *testing.T) {

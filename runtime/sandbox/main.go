@@ -47,7 +47,7 @@ func Main(skip ...string) int {
 		return fatal(err)
 	}
 	in := &parentReader{r: r}
-	run, err := prepare(&load, in, out, pages, load.Script && canGuard(skip))
+	run, err := prepare(&load, in, out, pages, canGuard(skip))
 	if isShortage(err) {
 		return fatal(err)
 	}

@@ -13,7 +13,8 @@ type region struct {
 	bytes []byte
 	// files has the blocks of files. It is the same as bytes, unless that is guarded.
 	files   []byte
-	guarded bool // see guard
+	guarded bool  // see guard
+	exposed int64 // number of accessible bytes, if it is guarded
 	// images contains the images that the memory starts with. Later ones cover
 	// earlier ones.
 	images []*storedImage
@@ -24,6 +25,13 @@ type region struct {
 // base image remains.
 func (r *region) mapImages(images ...*storedImage) error {
 	changed := changedParts(r.images, images)
+	// A new mapping is accessible, so those beyond the memory's end must be protected again.
+	defer r.expose(r.exposed)
+	end := r.exposed
+	for _, p := range changed {
+		end = max(end, p.End)
+	}
+	r.expose(end)
 	r.images = images
 	_ = unix.Madvise(r.bytes, unix.MADV_NOHUGEPAGE) // also for the zeros between the parts, see type faults
 	for _, p := range changed {
@@ -60,17 +68,22 @@ func (r *region) reserve(size int64) error {
 	if size <= int64(len(r.bytes)) {
 		return nil
 	}
-	if r.images != nil || r.guarded {
+	if r.images != nil {
 		return fmt.Errorf("reserve %d bytes of memory: the limit is too high", size)
 	}
 	b, err := unix.Mmap(-1, 0, int(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_NORESERVE)
 	if err != nil {
 		return fmt.Errorf("reserve %d bytes of memory: %w", size, err)
 	}
-	if r.bytes != nil {
-		_ = unix.Munmap(r.bytes) // if this fails, the memory stays mapped until the process ends
+	if r.files != nil {
+		_ = unix.Munmap(r.files) // if this fails, the memory stays mapped until the process ends
 	}
-	r.bytes, r.files = b, b
+	r.files = b
+	if r.guarded {
+		r.bytes = r.bytes[:size]
+	} else {
+		r.bytes = b
+	}
 	return nil
 }
 

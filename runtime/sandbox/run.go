@@ -99,7 +99,7 @@ func newRunner(ctx context.Context, e *engine, load *frame.Load, page *frame.Sta
 		return nil, err
 	}
 	if e.guarded {
-		if err := errors.Join(r.memory.region.guard(), dieOnFault()); err != nil {
+		if err := r.memory.region.guard(); err != nil {
 			return nil, err
 		}
 	}

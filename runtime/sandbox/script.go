@@ -70,7 +70,6 @@ func (r *runner) useImage(body []byte) error {
 	for _, old := range images[kept:] {
 		old.close()
 	}
-	r.memory.region.expose(r.memory.size)
 	r.image.pages.forget()
 	r.memory.initial = m.Size
 	if err == nil && mod != nil {

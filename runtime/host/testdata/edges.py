@@ -1,5 +1,6 @@
 """Reads and writes at the end of the linear memory."""
 import ctypes
+import threading
 
 from windrow import task
 
@@ -12,3 +13,10 @@ def touch(size, grow=0, write=False):
     if write:
         byte.value = b"x"
     return len(held), byte.value[0]
+
+
+@task
+def touch_in_thread(size):
+    thread = threading.Thread(target=lambda: ctypes.c_char.from_address(size - 1).value)
+    thread.start()
+    thread.join()
