@@ -9,7 +9,7 @@ import (
 
 // Revision changes whenever Prepare or the packages wasm, lower, link and unwind return something else for the same module.
 // It belongs into the key of stored results, such as compiled code.
-const Revision = 4
+const Revision = 5
 
 // reservedPrefix begins the names of the exports that Prepare adds. Read refuses
 // modules that use it.
@@ -35,6 +35,7 @@ const StopExport = reservedPrefix + "stop"
 
 // Prepare returns a module in the form in which the host runs it:
 //   - It needs only Wasm 2.0 (see lower.Module).
+//   - It has few data segments (see joinData).
 //   - Each mutable global of a number type is exported (see GlobalExport).
 //   - The guest can be stopped (see StopExport).
 //   - The start function is exported (see StartExport).
@@ -46,6 +47,7 @@ func Prepare(b []byte) (*wasm.Module, error) {
 		return nil, err
 	}
 	lower.Module(m)
+	joinData(m)
 	exported := 0
 	for i, g := range m.Globals {
 		if g.Mutable && wasm.IsNumber(g.Type) {

@@ -17,6 +17,8 @@ const (
 	opI64Rotl, opI32Wrap, opI64ExtendU         = 0x89, 0xa7, 0xad
 	opF32Eq, opF32Lt, opF32Abs, opF32FromI64   = 0x5b, 0x5d, 0x8b, 0xb4
 	opF64Eq, opF64Lt, opF64Abs, opF64FromI64   = 0x61, 0x63, 0x99, 0xb9
+	opI64ExtendS, opI64Extend8, opI64Extend32  = 0xac, 0xc2, 0xc4
+	opF64Ge                                    = 0x66
 	opF32Bits, opF64Bits                       = 0xbc, 0xbd
 	opI64x2Splat, opI64x2Extract, opI64x2Place = 0xfd12, 0xfd1d, 0xfd1e
 	opF32x4Eq, opF64x2Eq, opV128And            = 0xfd41, 0xfd47, 0xfd4e
@@ -69,6 +71,18 @@ func randomModule(seed uint64, functions int) *wasm.Module {
 	for i := range functions {
 		g.m.AddExport(strconv.Itoa(i), wasm.KindFunction, g.function())
 	}
+	return g.m
+}
+
+// randomData returns a module with some data segments, whose export "0" returns a checksum of its initial memory.
+func randomData(seed uint64) *wasm.Module {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), m: &wasm.Module{Memories: []wasm.Size{{Min: 1}}}}
+	for range g.IntN(12) {
+		content := binary.LittleEndian.AppendUint64(nil, g.Uint64())[:g.IntN(9)]
+		g.m.Data = append(g.m.Data, wasm.Data{Offset: wasm.Const(g.Uint32N(usedMemory - 8)), Bytes: content})
+	}
+	g.mixMemory()
+	g.m.AddExport("0", wasm.KindFunction, g.finish(wasm.Types(wasm.I64, wasm.I64), wasm.Types(wasm.I64)))
 	return g.m
 }
 
@@ -147,13 +161,18 @@ func (g *generator) addMemoryFunctions() {
 	}
 	g.fill = g.finish(wasm.Types(wasm.I64, wasm.I64), "")
 
+	g.mixMemory()
+	g.checksum = g.finish(wasm.Types(wasm.I64), wasm.Types(wasm.I64))
+}
+
+// mixMemory computes a checksum of the first parameter and the memory.
+func (g *generator) mixMemory() {
 	g.Op(wasm.OpLocalGet, 0)
 	for at := uint32(0); at < usedMemory; at += 8 {
 		g.Const(at)
 		g.Op(opI64Load, 0, 0)
 		g.mix(wasm.I64)
 	}
-	g.checksum = g.finish(wasm.Types(wasm.I64), wasm.Types(wasm.I64))
 }
 
 func (g *generator) global(t byte) uint32 { return g.first + uint32(wasm.I32-t) }
@@ -317,7 +336,31 @@ func (g *generator) condition() {
 	}
 }
 
+// simplifiable writes an i32 with conversions and negations that the engine leaves out, or with similar ones that it needs.
+func (g *generator) simplifiable(depth int) {
+	switch g.IntN(4) {
+	case 0:
+		g.constant(wasm.I64)
+		g.Op(opI32Wrap)
+	case 1:
+		g.operation(pick[wasm.Opcode](g.Rand, opI64ExtendS, opI64ExtendU, opI64Extend8, opI64Extend32), depth)
+		g.Op(opI32Wrap)
+	default:
+		g.operation(wasm.OpI32Eqz+wasm.Opcode(g.IntN(opF64Ge-wasm.OpI32Eqz+1)), depth) // any comparison
+	}
+	for range g.IntN(4) {
+		if g.oneIn(4) { // the value has another use
+			g.Op(wasm.OpLocalTee, pick(g.Rand, g.written[wasm.I32]...))
+		}
+		g.Put(pick(g.Rand, []byte{wasm.OpI32Eqz}, []byte{opI64ExtendU, opI32Wrap})...)
+	}
+}
+
 func (g *generator) compute(t byte, depth int) {
+	if t == wasm.I32 && g.oneIn(4) {
+		g.simplifiable(depth)
+		return
+	}
 	if !g.oneIn(12) {
 		g.operation(pick(g.Rand, operations[wasm.Types(t)]...), depth)
 		return

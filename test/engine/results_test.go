@@ -58,6 +58,19 @@ func TestResults_equalThoseOfV8(t *testing.T) {
 	}
 }
 
+func TestResults_initialMemoryEqualsThatInV8(t *testing.T) {
+	config := configs(t)["bounds checks"]
+	modules := make([][]byte, sampleSize(0, 500))
+	for i := range modules {
+		modules[i] = randomData(*firstSeed + uint64(i)).Encode()
+	}
+	for i, want := range askV8(t, modules, "run", "0", "0") {
+		if got := runInWazero(t, config, prepared(t, modules[i]), [][2]uint64{{0, 0}}); got[0] != want {
+			t.Errorf("-seed %d: the checksum is %s, but %s in V8", *firstSeed+uint64(i), got[0], want)
+		}
+	}
+}
+
 func TestRandomModule_usesEveryInstruction(t *testing.T) {
 	missing := slices.Collect(wasm.Opcodes())
 	used := map[wasm.Opcode]bool{}
