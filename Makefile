@@ -37,6 +37,8 @@ RACEFLAGS  ?=
 STRICT     ?=
 # FULL=1 adds the integration tests, and more cases of random tests.
 FULL       ?=
+# PRECOMPILE=1 builds windrowd with the machine code of Python and JavaScript. That is the default only for make release.
+PRECOMPILE ?=
 
 ##@ Use
 
@@ -80,7 +82,12 @@ embedded: python javascript page shell
 programs: embedded
 	@mkdir -p bin
 	@echo "building bin/windrowd and bin/windrow"
+ifeq ($(PRECOMPILE),1)
+	@packaging/precompile/build.sh
+	@$(GOBUILD) -overlay=bin/precompiled/overlay.json -o bin/windrowd ./cmd/node
+else
 	@$(GOBUILD) -o bin/windrowd ./cmd/node
+endif
 	@$(GOBUILD) -o bin/windrow ./cmd/windrow
 
 .PHONY: wasm

@@ -58,6 +58,9 @@ type Config struct {
 	TLSCA           string
 	PeerSecretFile  string
 
+	// Precompiled is not an option, but a part of the program. See host.Config.Precompiled.
+	Precompiled []byte
+
 	AllowWeakSandbox bool
 	PrepareLanguages bool
 	Auth             string

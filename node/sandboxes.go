@@ -75,7 +75,7 @@ func (n *Node) beginHost(context.Context) error {
 			Executable: cmp.Or(n.parts.SandboxProgram, program), SandboxArgs: []string{self.RunArg}, CompileArgs: []string{self.CompileArg},
 			CacheDir: n.folder.Path("compiled"), Concurrency: n.cfg.concurrency(), Memory: n.cfg.sandboxMemory(),
 			HandBack: handBack, CompileLimits: n.cfg.ModuleLimits, CheckDisk: n.disk.CheckSpace, Logger: n.log, ShareCode: n.parts.ShareCode,
-			Language: n.parts.Language, FetchSDK: n.readBlob,
+			Language: n.parts.Language, Precompiled: n.cfg.Precompiled, FetchSDK: n.readBlob,
 			// Without tokens, everybody can use every namespace. A worker node does not know yet whether its servers have them.
 			OwnBases: n.cfg.Auth != "off" || n.cfg.Role == RoleWorker,
 		})

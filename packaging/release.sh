@@ -7,6 +7,9 @@
 #
 # VERSION sets the version. The default is the first section of CHANGELOG.md, or the output of git describe if that
 # section is "Unreleased". Needed: Go, Node.js, git, GNU tar, Python 3.11, and pip for the source of psycopg.
+#
+# For linux/amd64, windrowd contains the machine code of Python and JavaScript, which only such a machine can create.
+# PRECOMPILE=0 leaves it out.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -37,7 +40,12 @@ package_version() {
 
 # build_programs OS ARCH FOLDER
 build_programs() {
-	GOOS=$1 GOARCH=$2 go build -trimpath -buildvcs=false -ldflags="-s -w -X main.release=$version" -o "$3/windrowd" ./cmd/node
+	local overlay=
+	if [ "$1/$2" = linux/amd64 ] && [ "${PRECOMPILE-}" != 0 ]; then
+		packaging/precompile/build.sh
+		overlay=bin/precompiled/overlay.json
+	fi
+	GOOS=$1 GOARCH=$2 go build -trimpath -buildvcs=false -ldflags="-s -w -X main.release=$version" -overlay="$overlay" -o "$3/windrowd" ./cmd/node
 	GOOS=$1 GOARCH=$2 go build -trimpath -buildvcs=false -ldflags="-s -w -X main.release=$version" -o "$3/windrow" ./cmd/windrow
 }
 
@@ -57,7 +65,7 @@ windrowd_page() {
 build_texts() {
 	local texts=$out/work/texts host
 	host=$(go env GOHOSTOS)/$(go env GOHOSTARCH)
-	[ -d "$out/work/$host" ] || build_programs "${host%/*}" "${host#*/}" "$out/work/$host"
+	[ -d "$out/work/$host" ] || PRECOMPILE=0 build_programs "${host%/*}" "${host#*/}" "$out/work/$host"
 	mkdir -p "$texts"/{completion,monitoring,man/man1,man/man8,licenses/python}
 	"$out/work/$host/windrow" completion bash >"$texts/completion/windrow.bash"
 	"$out/work/$host/windrow" completion zsh >"$texts/completion/_windrow"

@@ -83,6 +83,7 @@ func serve(ctx context.Context, cfg node.Config, log *slog.Logger) error {
 	if cfg.Role != node.RoleWorker {
 		go resources.CollectGarbage(context.WithoutCancel(ctx))
 	}
+	cfg.Precompiled = precompiled
 	n, err := node.Start(ctx, cfg, parts(), log)
 	if err != nil {
 		return err

@@ -86,6 +86,9 @@ type Config struct {
 	// Language returns the language runtime with a name, such as "python". The
 	// default is that of package runtime/language.
 	Language func(name string) (*languages.Runtime, error)
+	// Precompiled is empty, or what Host.Precompile has written in a build of the same source. The host takes
+	// the code of language runtimes from it, if that fits this machine.
+	Precompiled []byte
 	// FetchSDK returns the blob that Module.SDK names. It is required if modules set that field.
 	FetchSDK func(ctx context.Context, digest string) ([]byte, error)
 	Logger   *slog.Logger

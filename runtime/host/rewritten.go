@@ -95,7 +95,7 @@ func (c *compiler) inTemporary(f func(tmp string) error) error {
 // rewriteAndFill is like fill. kind is frame.ArgLanguage or frame.ArgLibrary.
 func (c *compiler) rewriteAndFill(file, dir, kind string) error {
 	return c.inTemporary(func(tmp string) error {
-		err := c.fill(file, tmp, kind, frame.ArgRewrite)
+		err := c.unpackOrFill(file, tmp, kind, frame.ArgRewrite)
 		for _, name := range dataFiles {
 			if err == nil && hasFile(tmp, name) {
 				err = os.Link(filepath.Join(tmp, name), filepath.Join(dir, name))
@@ -131,7 +131,7 @@ func (c *compiler) fillRewritten(file, dir, kind string) error {
 		}
 	}
 	return c.inTemporary(func(tmp string) error {
-		if err := c.fill(file, tmp, kind, frame.ArgRewritten); err != nil {
+		if err := c.unpackOrFill(file, tmp, kind, frame.ArgRewritten); err != nil {
 			return err
 		}
 		return take(tmp)

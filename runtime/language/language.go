@@ -14,8 +14,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 
@@ -69,8 +67,8 @@ func (in interpreter) withSDK(sdk []byte) *Runtime {
 	}
 }
 
-// Names returns the names of all language runtimes, sorted.
-func Names() []string { return slices.Sorted(maps.Keys(runtimes)) }
+// Names returns the names of all language runtimes. The most used one is first, because a new node prepares them in this order.
+func Names() []string { return []string{"python", "javascript"} }
 
 // Get returns the language runtime with this name.
 func Get(name string) (*Runtime, error) {

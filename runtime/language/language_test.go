@@ -74,7 +74,7 @@ func TestPython_systemLibraryIsBuiltFromItsSources(t *testing.T) {
 
 func TestGet_unknownLanguageNamesTheOthers(t *testing.T) {
 	_, err := Get("cobol")
-	if err == nil || !strings.Contains(err.Error(), "javascript, python") {
+	if err == nil || !strings.Contains(err.Error(), "python, javascript") {
 		t.Errorf("got the error %v", err)
 	}
 }
