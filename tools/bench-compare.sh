@@ -10,7 +10,7 @@ if [ -z "${1:-}" ]; then
 fi
 commit=$(git rev-parse --verify --short=12 "$1^{commit}")
 shift
-base=$PWD/bin/base/$commit/windrowd
+base=$PWD/bin/base/$commit${PRECOMPILE:+-precompile-$PRECOMPILE}/windrowd
 if [ ! -x "$base" ]; then
 	source=$(mktemp -d)
 	trap 'rm -rf "$source"' EXIT

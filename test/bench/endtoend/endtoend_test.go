@@ -11,6 +11,7 @@
 //	make bench-endtoend BENCHFLAGS='-only later,fair,rates,keys'
 //	make bench-endtoend BENCHFLAGS='-only traces'
 //	make bench-endtoend BENCHFLAGS='-only push,sandboxes,waiting'    needs pip, and root for the memory
+//	make bench-endtoend BENCHFLAGS='-only python,compile,go' PRECOMPILE=1    builds windrowd like a release
 //	make bench-compare BASE=COMMIT      alternates with another build of windrowd
 package endtoend
 
@@ -55,6 +56,9 @@ var measures = []measure{
 	{name: "drain3", aim: "≥ 20,000/s", run: drain3},
 	{name: "failover", aim: "≤ 2 s", run: failover},
 	{name: "push", aim: "–", run: firstPush, seldom: true},
+	{name: "python", aim: "–", run: firstPython, seldom: true},
+	{name: "compile", aim: "–", run: compileGo, seldom: true},
+	{name: "go", aim: "–", run: goCommands, seldom: true},
 	{name: "sandboxes", aim: "≤ 8 MiB", run: sandboxes, seldom: true},
 	{name: "waiting", aim: "–", run: waiting, seldom: true},
 	{name: "million", aim: "–", run: million, seldom: true},

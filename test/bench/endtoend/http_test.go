@@ -28,6 +28,7 @@ func (b *bench) newNode(flags ...string) *node {
 		Node:   testnode.NewMeasured(b.t, b.bin, flags...),
 		client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}, Timeout: 5 * time.Minute},
 	}
+	n.DefaultTimeouts = true // an earlier commit may lack the flags for others
 	b.nodes = append(b.nodes, n)
 	return n
 }
