@@ -73,4 +73,8 @@ type Complete struct {
 type HandBack struct {
 	Session queue.Fence
 	Items   []queue.AssignmentRef
+	// To lists sessions that could start the tasks sooner. Each task goes straight to the one with the most room,
+	// and keeps its limits. If none has room, it is assigned to its old session again. If that has no room either,
+	// or if To is empty, the task returns to its queue.
+	To []queue.Fence
 }

@@ -343,7 +343,8 @@ func (w *goldenWriter) uploads() {
 func (w *goldenWriter) refusals() {
 	key := w.idem("revoke")
 	key.Body = [16]byte{2}
-	w.attempt(&command.HandBack{Items: []queue.AssignmentRef{{ID: w.id()}}}, &command.RecordDeliveries{Namespace: storySpace, Name: "none"},
+	w.attempt(&command.HandBack{Items: []queue.AssignmentRef{{ID: w.id()}}, To: []queue.Fence{{Index: 1, Ord: 1}}},
+		&command.RecordDeliveries{Namespace: storySpace, Name: "none"},
 		&command.SaveTaskCheckpoint{ID: w.id()}, &command.ControlSchedule{Namespace: storySpace, Name: "none"},
 		&command.Purge{Namespace: storySpace, Queue: "default", Idem: key}, &command.RecordAssetEvent{Namespace: storySpace, Name: "a", Idem: key},
 		&command.NoteRun{Namespace: storySpace, Idem: key},

@@ -199,6 +199,25 @@ func (rd *taskReader) Workers() []queue.WorkerView {
 	return out
 }
 
+// Movable returns those assignments of the session from for which the sessions in to have room now. See command.HandBack.
+func (rd *taskReader) Movable(from queue.Fence, assignments []queue.AssignmentRef, to []queue.Fence) []queue.AssignmentRef {
+	rd.mu.RLock()
+	defer rd.mu.RUnlock()
+	var movable []queue.AssignmentRef
+	planned := map[*session]int64{}
+	for _, a := range assignments {
+		t := rd.taskTable.byID[a.ID]
+		if t == nil || t.assignment == nil || t.assignment.fence != a.Fence || t.assignment.session.id != from {
+			continue
+		}
+		if s := rd.sessions.withMostRoom(t, t.assignment.session, to, planned); s != nil {
+			planned[s]++
+			movable = append(movable, a)
+		}
+	}
+	return movable
+}
+
 // Outstanding returns a session's assignments in the order of assignment, and
 // the kills that were requested for them.
 func (rd *taskReader) Outstanding(id queue.Fence) ([]Assigned, []Kill) {

@@ -324,6 +324,9 @@ func (g *generator) report() command.Command {
 	g.held = slices.Clone(g.held[n:])
 	if g.pick("back", "no", "no", "no", "yes") == "yes" {
 		c := &command.HandBack{Session: out[0].Session}
+		if g.pick("move", "no", "yes") == "yes" {
+			c.To = slices.Clone(g.sessions)
+		}
 		for _, a := range out {
 			c.Items = append(c.Items, queue.AssignmentRef{ID: a.ID, Fence: a.Fence})
 		}

@@ -129,6 +129,34 @@ func TestHandBackCostsNothing(t *testing.T) {
 	}
 }
 
+func TestHandBack_toAnotherSession(t *testing.T) {
+	limit := func(s queue.Fence, running, prefetch uint32) command.Command {
+		return &command.SetLimit{Session: s, Seq: 100, Running: running, Prefetch: prefetch}
+	}
+	for name, tc := range map[string]struct {
+		meanwhile func(r *rig, cold, warm queue.Fence)
+		state     queue.State
+		worker    string
+	}{
+		"room":          {func(*rig, queue.Fence, queue.Fence) {}, queue.Received, "warm"},
+		"only prefetch": {func(r *rig, _, warm queue.Fence) { r.do(limit(warm, 0, 9)) }, queue.Received, "cold"},
+		"ended":         {func(r *rig, _, warm queue.Fence) { r.do(&command.EndSession{Session: warm}) }, queue.Received, "cold"},
+		"both full":     {func(r *rig, cold, warm queue.Fence) { r.entry(limit(cold, 0, 0), limit(warm, 0, 0)) }, queue.Pending, ""},
+		"expired":       {func(r *rig, _, _ queue.Fence) { r.now += 6e9 }, queue.Revoked, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			cold, warm := r.worker("cold", 8), r.worker("warm", 1)
+			a := r.submit(1, func(s *queue.Spec, c *command.Call) { s.Rate, c.ExpiresIn = queue.Rate{N: 1, Per: 3600e9}, 5e9 }).Effects.Assigned[0]
+			tc.meanwhile(r, cold, warm)
+			r.do(&command.HandBack{Session: cold, Items: []queue.AssignmentRef{{ID: a.ID, Fence: a.Fence}}, To: []queue.Fence{warm}})
+			if v := r.state(1); v.State != tc.state || v.Worker != tc.worker || v.Fence == a.Fence || v.Delivery != 0 {
+				t.Errorf("%+v", v)
+			}
+		})
+	}
+}
+
 func TestExpires(t *testing.T) {
 	r := newRig(t)
 	r.submit(1, func(_ *queue.Spec, c *command.Call) { c.ExpiresIn = 5e9 })

@@ -237,6 +237,18 @@ func (ss *sessions) assign(t *task, s *session) {
 // unassign removes a task from its session and releases its slot and its
 // limits.
 func (ss *sessions) unassign(t *task) {
+	ss.releaseSlot(t)
+	ss.releaseLimits(t)
+}
+
+func (ss *sessions) releaseLimits(t *task) {
+	if t.Claim != nil {
+		ss.queues.matching.GiveBack(t.Claim)
+	}
+}
+
+// releaseSlot removes a task from its session.
+func (ss *sessions) releaseSlot(t *task) {
 	a := t.assignment
 	s := a.session
 	if a.prev == nil {
@@ -251,9 +263,6 @@ func (ss *sessions) unassign(t *task) {
 	}
 	t.list.move(t, func() { t.assignment = nil })
 	ss.queues.matching.Return(&s.Session, &t.Item)
-	if t.Claim != nil {
-		ss.queues.matching.GiveBack(t.Claim)
-	}
 	ss.dirty.task(t)
 }
 
@@ -491,7 +500,7 @@ func (ss *sessions) runWithSharedFiles(t taskRef) *run {
 	return r
 }
 
-// handBack returns tasks to their queues whose attempts have not started.
+// handBack takes back tasks whose attempts have not started.
 func (ss *sessions) handBack(c *command.HandBack) command.Result {
 	var out command.Result
 	for i, h := range c.Items {
@@ -501,10 +510,63 @@ func (ss *sessions) handBack(c *command.HandBack) command.Result {
 			continue
 		}
 		ss.entry.Spend()
-		ss.unassign(t)
+		from := t.assignment.session
+		ss.releaseSlot(t)
+		if to := ss.nextSession(t, from, c.To); to != nil {
+			ss.reassign(t, to)
+			continue
+		}
+		ss.releaseLimits(t)
 		ss.releaseUnstarted(t)
 	}
 	return out
+}
+
+// nextSession returns the session for a task that was handed back, or nil for its queue. See command.HandBack.
+func (ss *sessions) nextSession(t *task, from *session, preferred []queue.Fence) *session {
+	if len(preferred) == 0 || !ss.mayStart(t) {
+		return nil
+	}
+	if to := ss.withMostRoom(t, from, preferred, nil); to != nil {
+		return to
+	}
+	if from.RoomFor(&t.Item, &from.Session) > 0 {
+		return from
+	}
+	return nil
+}
+
+// mayStart reports whether nothing has happened since a task's assignment that would keep it in its queue, or end it there.
+func (ss *sessions) mayStart(t *task) bool {
+	cancelled := t.flags&(flagRevoked|flagTerminate) != 0 || t.extra.abandoned() || t.extra.cancelling() != nil
+	expired := t.expires != 0 && t.expires <= ss.entry.Now
+	paused := t.ReadyQueue.Paused || ss.clusterPaused() || ss.runTable.isHeldByPause(t) || ss.mustStop(t.spec)
+	return !cancelled && !expired && !paused
+}
+
+// withMostRoom returns the candidate with the most room for a task of the session from, or nil if none has any.
+// planned counts other tasks that the candidates are about to get.
+func (ss *sessions) withMostRoom(t *task, from *session, candidates []queue.Fence, planned map[*session]int64) (best *session) {
+	var most int64
+	for _, id := range candidates {
+		s := ss.byID[id]
+		if s == nil {
+			continue
+		}
+		if room := s.RoomFor(&t.Item, &from.Session) - planned[s]; room > most {
+			best, most = s, room
+		}
+	}
+	return best
+}
+
+// reassign gives a session a task that has released its slot, but not its limits. So the task
+// uses up no rate limit twice, and no task with its concurrency key overtakes it.
+func (ss *sessions) reassign(t *task, to *session) {
+	t.list.move(t, func() { t.state = queue.Pending })
+	ss.recordTransition(t, queue.Pending, nil)
+	ss.queues.matching.Reassign(&to.Session, &t.Item)
+	ss.assign(t, to)
 }
 
 // releaseUnstarted returns an unassigned task to its queue. Its attempt is known not to have started.

@@ -85,11 +85,15 @@ func (x *Index) reconsider(ns *Namespace) {
 
 // admits reports whether a class may run more tasks of a namespace.
 func (c *WorkerClass) admits(ns *Namespace) bool {
-	x := c.index
 	if s := ns.settings; s.Stopped || s.Running > 0 && ns.assigned >= s.Running {
 		return false
 	}
-	return !x.several || c.long[ns] == 0 || c.long[ns]+slotsForShortTasks(c.slots) < c.slots
+	return c.leavesRoomForOthers(ns)
+}
+
+// leavesRoomForOthers reports whether another long task of a namespace would leave the reserved slots free.
+func (c *WorkerClass) leavesRoomForOthers(ns *Namespace) bool {
+	return !c.index.several || c.long[ns] == 0 || c.long[ns]+slotsForShortTasks(c.slots) < c.slots
 }
 
 // updateTurn moves a namespace to its place among the turns of the class.
@@ -140,6 +144,13 @@ func (x *Index) Assign(s *Session, i *Item) {
 			s.class.long[ns]++
 		}
 	}
+}
+
+// Reassign assigns a returned item to a session without Pair. See Session.RoomFor.
+func (x *Index) Reassign(s *Session, i *Item) {
+	x.Assign(s, i)
+	x.Update(s)
+	x.reconsider(i.ReadyQueue.Namespace)
 }
 
 // Return undoes Assign.

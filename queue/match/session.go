@@ -36,6 +36,20 @@ func (s *Session) slots() int64 {
 	return int64(s.Running) - int64(s.Outstanding)
 }
 
+// RoomFor returns how many tasks like i the session can take over from the session from, which may be itself.
+// It follows the rules of Pair, except for the limits that an assigned task already holds.
+func (s *Session) RoomFor(i *Item, from *Session) int64 {
+	switch {
+	case s.class == nil || !s.class.serves(i.ReadyQueue):
+		return 0
+	case s.class != from.class && !s.class.leavesRoomForOthers(i.ReadyQueue.Namespace):
+		return 0
+	case i.limits():
+		return max(s.slots(), 0)
+	}
+	return max(s.free(), 0)
+}
+
 // Open adds a session that serves these queues, which must be sorted. An empty
 // list means all queues.
 func (x *Index) Open(s *Session, queues []string, now int64) {
