@@ -24,6 +24,9 @@ func CompileCPUTimes(args []string) int {
 // time and memory limits. The child has no environment that could contain it.
 const ArgLimits = "limits="
 
+// ArgOneThread tells a compile child to compile one function at a time, which needs the least memory.
+const ArgOneThread = "one-thread"
+
 // ArgLayer is the prefix of an argument that names a protection layer without which a child must not go on.
 const ArgLayer = "layer="
 

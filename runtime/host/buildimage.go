@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windrow-dev/windrow/internal/turns"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 )
@@ -72,6 +73,23 @@ func (c *compiler) script(ctx context.Context, m Module, held *lease) (*language
 	return c.openScript(l, &m, dir, held)
 }
 
+// prepareDependencies does all the work for a script module that comes before its import.
+func (c *compiler) prepareDependencies(ctx context.Context, m Module) error {
+	held := c.cache.lease(m.Namespace)
+	defer held.release()
+	l, err := c.languageFor(ctx, &m, held)
+	if err != nil {
+		return err
+	}
+	dir, err := c.imageDirectory(&m)
+	if err != nil {
+		return err
+	}
+	m.skipImport = true
+	dir += ".dependencies" // never created; it keeps real imports from sharing this run
+	return c.once(ctx, dir, func() error { return c.importScript(l, m, dir) })
+}
+
 // openScript opens the image of a script module, and returns the language runtime with its libraries.
 func (c *compiler) openScript(l *language, m *Module, dir string, held *lease) (*language, *storedImage, error) {
 	image, err := openEncrypted(dir, l.base.id, c.keyFor(m))
@@ -96,7 +114,25 @@ func (c *compiler) importScript(l *language, m Module, dir string) error {
 	if err := c.refused.find(dir); err != nil {
 		return err
 	}
-	release, err := c.namespaces.Take(c.ctx, m.Namespace)
+	create := func() error { return c.createImage(l, m, dir, held) }
+	err := c.inTurn(c.importing, m.Namespace, dir, create)
+	if errors.Is(err, errLibraryMissing) { // compiling can take minutes, for which other imports must not wait
+		err = c.inTurn(c.compiling, m.Namespace, dir, func() error { return c.compileLibraries(l, &m, held) })
+		if err == nil {
+			err = c.inTurn(c.importing, m.Namespace, dir, create)
+		}
+	}
+	if IsModuleFault(err) {
+		held.release() // nothing needs its libraries
+	}
+	c.refused.add(dir, err)
+	c.trimCache()
+	return err
+}
+
+// inTurn waits for a turn of a namespace, and then works on a directory if that is still wanted.
+func (c *compiler) inTurn(table *turns.Table, namespace, dir string, work func() error) error {
+	release, err := table.Take(c.ctx, namespace)
 	if err != nil {
 		return ErrClosed
 	}
@@ -107,15 +143,10 @@ func (c *compiler) importScript(l *language, m Module, dir string) error {
 	if err := c.h.cfg.CheckDisk(); err != nil {
 		return err
 	}
-	if err = c.createImage(l, m, dir, held); IsModuleFault(err) {
-		held.release() // nothing needs its libraries
-	}
-	c.refused.add(dir, err)
-	c.trimCache()
-	return err
+	return work()
 }
 
-// createImage creates the image of a script module.
+// createImage creates the image of a script module. It compiles no library, but returns errLibraryMissing.
 func (c *compiler) createImage(l *language, m Module, dir string, held *lease) error {
 	tmp, err := os.MkdirTemp(c.h.cfg.CacheDir, tmpPrefix)
 	if err != nil {
@@ -139,14 +170,14 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 	}
 	if archive := b.archive; !known && l.symbols != "" {
 		defer archive.Close()
-		if b.archive, b.libraries, err = c.unpack(l, archive, tmp, held); err != nil {
+		if b.archive, b.libraries, err = c.unpack(l, archive, tmp, held, false); err != nil {
 			return err
 		}
 	}
 	if l, err = c.withLibraries(l, b.libraries, held); err != nil {
 		return err
 	}
-	if b.slot, err = c.imports.take(c.ctx); err != nil { // only now, because compiling libraries can take minutes
+	if b.slot, err = c.imports.take(c.ctx); err != nil {
 		return err
 	}
 	defer b.slot.release()
@@ -166,6 +197,9 @@ func (c *compiler) createImage(l *language, m Module, dir string, held *lease) e
 		if err := rewind(whole); err != nil {
 			return err
 		}
+	}
+	if m.skipImport {
+		return nil
 	}
 	if err := c.buildWarmImage(b, &m); err != nil {
 		if errors.Is(err, errStaleCode) {

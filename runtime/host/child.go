@@ -19,6 +19,7 @@ type job struct {
 	a           *Attempt
 	done        func(Result)
 	describe    bool
+	cold        bool   // as last reported to OnCold
 	extended    bool   // a has a longer record than the caller gave
 	since       int64  // time of submission
 	graceEnds   int64  // time at which a cancelled job is killed, or 0

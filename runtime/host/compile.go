@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -18,7 +19,6 @@ import (
 	"time"
 
 	"github.com/windrow-dev/windrow/internal/turns"
-	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/runtime/frame"
 	languages "github.com/windrow-dev/windrow/runtime/language"
 	wasm "github.com/windrow-dev/windrow/runtime/module"
@@ -34,15 +34,17 @@ type compiler struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	turns   chan struct{} // limits concurrent compilations of modules
-	own     chan struct{} // the same for language runtimes and the shell, so that modules need not wait for them
+	own     chan struct{} // the same for language runtimes, so that modules need not wait for them
 	imports importSlots
 	cache   *diskCache
 	key     *imageKey
 	work    sync.WaitGroup
 	link    func(from, to string) error // os.Link, except in tests
 
-	namespaces *turns.Table // each compiles or imports one module at a time
-	refused    refusals     // of imports
+	// Each namespace compiles one module at a time, and imports one. With little memory, both are the
+	// same table. So nothing may wait for one turn while it holds the other.
+	compiling, importing *turns.Table
+	refused              refusals // of imports
 
 	mu        sync.Mutex
 	running   map[string]*compilation
@@ -74,9 +76,13 @@ func IsModuleFault(err error) bool {
 	return refused || errors.Is(err, errCompileTime)
 }
 
-// compilesAtOnce limits concurrent compilations. Each can need a core and 2 GiB
+// compilesAtOnce limits concurrent compilations. Each can use all cores and 2 GiB
 // of memory.
 const compilesAtOnce = 1
+
+// importBesideCompile is the least Config.Memory with which a namespace can import one module while it compiles another.
+// It allows as much for the compiler as for the largest import, which is enough for usual modules.
+const importBesideCompile = 2 * maxImport
 
 // importsAtOnce returns the maximum number of concurrent imports. Each can need a
 // core and maxImport. All together get as much memory as the attempts. But there are at least two:
@@ -94,8 +100,11 @@ func newCompiler(h *Host) *compiler {
 		imports: newImportSlots(importsAtOnce(&h.cfg, runtime.NumCPU())),
 		running: map[string]*compilation{}, languages: map[string]*language{}, renewed: map[string]bool{}, key: newImageKey(),
 		cache: &diskCache{dir: h.cfg.CacheDir, max: h.cfg.CacheSize, uses: map[string]*directoryUse{}}, link: os.Link,
-		namespaces: turns.New(1), refused: refusals{recent: map[string]recentRefusal{}},
+		compiling: turns.New(1), importing: turns.New(1), refused: refusals{recent: map[string]recentRefusal{}},
 		otherSDKs: map[string]*languages.Runtime{},
+	}
+	if h.cfg.Memory < importBesideCompile {
+		c.importing = c.compiling
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
@@ -209,18 +218,32 @@ func (c *compiler) prepare(ctx context.Context, m Module, r *ready) (err error) 
 			markUsed(filepath.Join(dir, frame.ModuleFile))
 			return nil
 		}
-		release, err := c.namespaces.Take(c.ctx, m.Namespace)
+		release, err := c.compiling.Take(c.ctx, m.Namespace)
 		if err != nil {
 			return ErrClosed
 		}
 		defer release()
 		defer c.trimCache()
-		turns := c.turns
-		if m.Name == queue.Builtin { // the node prepares the shell in the background
-			turns = c.own
-		}
-		return c.create(turns, m.Path, dir, func(tmp string) error { return c.fill(m.Path, tmp) })
+		return c.create(c.turns, m.Path, dir, func(tmp string) error { return c.compileModule(m.Path, tmp) })
 	})
+}
+
+// compileModule is fill for an uploaded module. Several threads need more memory than one, and whether a module
+// fits must not depend on the number of cores. So a single thread gets the last word.
+func (c *compiler) compileModule(file, tmp string) error {
+	err := c.fill(file, tmp)
+	if !errors.Is(err, c.errCompileMemory()) {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(tmp), os.Mkdir(tmp, 0o700)); err != nil {
+		return fmt.Errorf("compile: %w", err)
+	}
+	return c.fill(file, tmp, frame.ArgOneThread)
+}
+
+func (c *compiler) errCompileMemory() error {
+	return refusal(fmt.Sprintf("compiling the module needs more than %d GiB of memory. An administrator can raise this limit with windrowd --module-limits",
+		2*max(c.h.cfg.CompileLimits, 1)))
 }
 
 // once runs f for a directory. Concurrent callers share one run. It continues if
@@ -256,6 +279,21 @@ func (c *compiler) once(ctx context.Context, dir string, f func() error) error {
 		c.mu.Unlock()
 		return ctx.Err()
 	}
+}
+
+// awaitRunning waits for the runs that once has started so far, whatever their outcome.
+func (c *compiler) awaitRunning(ctx context.Context) error {
+	c.mu.Lock()
+	runs := slices.Collect(maps.Values(c.running))
+	c.mu.Unlock()
+	for _, run := range runs {
+		select {
+		case <-run.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
 }
 
 // wanted reports whether a caller still waits for the run of a directory. If not,
@@ -376,8 +414,7 @@ func (c *compiler) child(file, tmp string, args []string) error {
 	case ctx.Err() != nil:
 		return ErrClosed
 	case outOfMemory(said):
-		return refusal(fmt.Sprintf("compiling the module needs more than %d GiB of memory. An administrator can raise this limit with windrowd --module-limits",
-			2*max(c.h.cfg.CompileLimits, 1)))
+		return c.errCompileMemory()
 	case werr != nil:
 		return fmt.Errorf("compile: %w", werr)
 	}

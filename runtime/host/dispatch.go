@@ -250,7 +250,7 @@ func (l *loop) compile(m *module) {
 		return
 	}
 	h, mod, language, damaged := l.h, m.Module, m.ready.language, m.damaged
-	m.state, m.damaged = stateCompiling, false
+	m.state, m.damaged, m.compileStart = stateCompiling, false, l.now
 	h.work.Go(func() {
 		if damaged {
 			h.compiler.forget(mod, language)
@@ -270,9 +270,15 @@ func (e compiledEvent) apply(l *loop) {
 	if e.err == nil {
 		l.setReady(e.m, e.ready)
 		e.m.state = stateCompiled
+		l.h.warm.add(&e.m.Module, e.ready.code)
+		e.m.setCold(false)
 		l.markWaiting(e.m)
+		if len(e.m.waiting) == 0 {
+			time.AfterFunc(keepPrepared, func() { l.h.post(unusedEvent{e.m}) })
+		}
 		return
 	}
+	l.h.warm.remove(e.m.codeName())
 	e.m.state = stateUnknown
 	if _, refused := errors.AsType[refusal](e.err); refused {
 		l.failAll(e.m, queue.ErrUnavailable, e.err.Error())

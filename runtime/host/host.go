@@ -133,7 +133,8 @@ type Module struct {
 	NeedsEnv bool
 	Env      *Environment
 
-	saved *savedCode // replaces the files and the environment of a script module; see CodeStore.Load
+	saved      *savedCode // replaces the files and the environment of a script module; see CodeStore.Load
+	skipImport bool       // see prepareDependencies
 }
 
 // sandboxKey is equal for two attempts only if one process may run both.
@@ -229,6 +230,9 @@ type Attempt struct {
 	// run. It is not called for an attempt that ends sooner. It is called like
 	// OnLog, and again if the attempt runs again.
 	OnBegin func(at time.Time)
+	// OnCold reports that the attempt waits for code that is taking longer than ColdAfter to prepare, and later that the
+	// code is ready. The preparation continues if the attempt is dropped. It is called like OnLog.
+	OnCold func(code CodeName, cold bool)
 	// OnRestart is called if the attempt has lost its sandbox, and starts from its beginning in another one. It must not block.
 	OnRestart func()
 	// OnHostCall handles host calls that need the cluster. The attempt waits
@@ -279,6 +283,7 @@ type Host struct {
 	outputs  *budget
 	layers   []string
 	waiting  atomic.Int32
+	warm     warmList
 
 	wake chan struct{}
 	mu   sync.Mutex
@@ -404,6 +409,9 @@ func (h *Host) TakeBack(olderThan time.Duration) {
 // the cache. The error explains to users why this is not possible.
 func (h *Host) Compile(ctx context.Context, m Module) error {
 	r, err := h.compiler.ensure(ctx, m)
+	if err == nil {
+		h.warm.add(&m, r.code)
+	}
 	r.close()
 	return err
 }

@@ -48,14 +48,33 @@ type unpacking struct {
 	tmp                  string
 	out                  *tar.Writer
 	held                 *lease
+	mayCompile           bool
 	size, outlines, code int64    // of the replacements, the declarations and the compiled code, in bytes
 	names                []string // of the libraries' directories
 	paths                bytes.Buffer
 }
 
-// unpack compiles the libraries in a source archive. It returns an uncompressed archive for the guest in the
-// folder tmp, and the names of the libraries.
-func (c *compiler) unpack(l *language, archive io.Reader, tmp string, held *lease) (unpacked *os.File, libraries []string, err error) {
+var errLibraryMissing = errors.New("a library of the module has not been compiled")
+
+// compileLibraries compiles the libraries of a script module, and adds them to a lease.
+func (c *compiler) compileLibraries(l *language, m *Module, held *lease) error {
+	return c.inTemporary(func(tmp string) error {
+		archive, err := openArchive(m, tmp)
+		if err != nil {
+			return err
+		}
+		defer archive.Close()
+		unpacked, _, err := c.unpack(l, archive, tmp, held, true)
+		if err != nil {
+			return err
+		}
+		return unpacked.Close()
+	})
+}
+
+// unpack returns an uncompressed copy of a source archive for the guest in the folder tmp, and the names of its libraries.
+// With mayCompile, it compiles those that the cache lacks. Otherwise it fails with errLibraryMissing.
+func (c *compiler) unpack(l *language, archive io.Reader, tmp string, held *lease, mayCompile bool) (unpacked *os.File, libraries []string, err error) {
 	ctx, cancel := context.WithTimeoutCause(c.ctx, c.h.cfg.CompileTimeout, ErrBusy)
 	defer cancel()
 	z, err := gzip.NewReader(archive)
@@ -66,7 +85,7 @@ func (c *compiler) unpack(l *language, archive io.Reader, tmp string, held *leas
 		return nil, nil, err
 	}
 	buffer := bufio.NewWriter(unpacked)
-	u := unpacking{c: c, ctx: ctx, symbols: []byte(l.symbols), tmp: tmp, held: held, out: tar.NewWriter(buffer)}
+	u := unpacking{c: c, ctx: ctx, symbols: []byte(l.symbols), tmp: tmp, held: held, mayCompile: mayCompile, out: tar.NewWriter(buffer)}
 	if err = u.copyAll(tar.NewReader(z)); err == nil {
 		err = errors.Join(u.out.Close(), buffer.Flush())
 	}
@@ -192,8 +211,14 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 		return "", context.Cause(u.ctx)
 	}
 	u.held.keep(dir)
+	if isCompiledLibrary(dir) {
+		return dir, nil
+	}
+	if !u.mayCompile {
+		return "", errLibraryMissing
+	}
 	return dir, u.c.once(u.c.ctx, dir, func() error {
-		if _, err := wasmDigest(dir); err == nil && hasIntactData(dir) {
+		if isCompiledLibrary(dir) {
 			return nil
 		}
 		if err := errors.Join(os.RemoveAll(dir), u.c.h.cfg.CheckDisk()); err != nil {
@@ -203,6 +228,11 @@ func (u *unpacking) compile(library io.Reader) (string, error) {
 		u.c.refused.add(dir, err)
 		return err
 	})
+}
+
+func isCompiledLibrary(dir string) bool {
+	_, err := wasmDigest(dir)
+	return err == nil && hasIntactData(dir)
 }
 
 // withLibraries returns a language runtime with compiled libraries, and adds their directories to a lease. It fails if one of them has been deleted.

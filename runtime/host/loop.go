@@ -54,7 +54,8 @@ type module struct {
 	memory   int64 // highest memory limit that was requested, in bytes
 	loaded   int64 // memory of its last child after loading, in bytes
 
-	peaks map[string]int64 // by task: the memory that its recent attempts have used at most, in bytes
+	compileStart int64            // when it last entered stateCompiling
+	peaks        map[string]int64 // by task: the memory that its recent attempts have used at most, in bytes
 }
 
 type moduleState int

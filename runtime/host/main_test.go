@@ -136,3 +136,15 @@ func cached(t *testing.T, h *Host, m Module) string {
 	}
 	return files[0]
 }
+
+func eventually(t *testing.T, what string, f func() bool) {
+	t.Helper()
+	deadline := time.After(3 * time.Minute)
+	for tick := time.Tick(time.Millisecond); !f(); {
+		select {
+		case <-tick:
+		case <-deadline:
+			t.Fatal("never: ", what)
+		}
+	}
+}

@@ -52,18 +52,6 @@ func children(t *testing.T, mark string) (pids []string) {
 	return pids
 }
 
-func eventually(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	deadline := time.After(3 * time.Minute)
-	for tick := time.Tick(time.Millisecond); !f(); {
-		select {
-		case <-tick:
-		case <-deadline:
-			t.Fatal("never: ", what)
-		}
-	}
-}
-
 // TestNoOrphans verifies that all children of a killed node end, even busy
 // ones.
 func TestNoOrphans(t *testing.T) {

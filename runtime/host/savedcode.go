@@ -144,7 +144,7 @@ func (c *compiler) compileSaved(wasm io.Reader, digest, kind, namespace string) 
 	if kind == frame.ArgLibrary {
 		turns = c.turns
 	}
-	release, err := c.namespaces.Take(c.ctx, namespace)
+	release, err := c.compiling.Take(c.ctx, namespace)
 	if err != nil {
 		return ErrClosed
 	}

@@ -3,15 +3,20 @@ package host
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/windrow-dev/windrow/runtime/source"
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 func TestImports_waitOnlyForTheirNamespace(t *testing.T) {
 	h := newHost(t, withScripts)
 	state(t, h, program(t, "one"), "one", "few") // the language runtime is ready
-	release, err := h.compiler.namespaces.Take(t.Context(), "busy")
+	release, err := h.compiler.importing.Take(t.Context(), "busy")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,8 +48,33 @@ func TestImports_waitOnlyForTheirNamespace(t *testing.T) {
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Error(err)
 	}
-	if n := h.compiler.namespaces.Len(); n > 0 {
+	if n := h.compiler.importing.Len(); n > 0 {
 		t.Errorf("%d namespaces remain", n)
+	}
+}
+
+func TestImports_doNotWaitForCompilations(t *testing.T) {
+	h := newLanguageHost(t)
+	if err := h.PrepareLanguage(t.Context(), "python"); err != nil {
+		t.Fatal(err)
+	}
+	for i, slow := range []Module{addGuest(t, guests.Add), withLibraries(t, nil)} {
+		h.compiler.turns <- struct{}{} // no compilation can end
+		compiled := make(chan error, 1)
+		go func() { compiled <- h.Compile(t.Context(), slow) }()
+		eventually(t, "the compilation has its namespace's turn", func() bool { return h.compiler.compiling.Len() > 0 })
+		file := filepath.Join(t.TempDir(), "job.py")
+		if err := os.WriteFile(file, fmt.Appendf(nil, "from windrow import task\n@task\ndef number(): return %d\n", i), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		quick := sourceModule(t, source.Manifest{Language: "python", Entry: "job"}, map[string]string{"job.py": file})
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		err := h.Compile(ctx, quick)
+		cancel()
+		<-h.compiler.turns
+		if err := errors.Join(err, <-compiled); err != nil {
+			t.Fatalf("beside a %s: %v", slow.Kind, err)
+		}
 	}
 }
 

@@ -57,6 +57,7 @@ func (l *loop) tick() {
 	}
 	l.h.waiting.Store(int32(waiting))
 	l.enforceMemory()
+	l.reportColdStarts()
 	if l.h.cfg.HandBack > 0 && working > 0 && working == slow && l.saturated(working) {
 		l.handBackOlder(l.h.cfg.HandBack)
 	}

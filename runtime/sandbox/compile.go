@@ -49,10 +49,9 @@ func isRuntimeCode(args []string) bool {
 // maxCompileWorkers limits the threads that compile. More gain little, because decoding and linking use only one.
 const maxCompileWorkers = 8
 
-// compileWorkers returns the number of threads that compile functions. Runtimes and their libraries are large, and a first
-// push waits for them. Other modules get one thread, so that their memory limit does not depend on the machine.
+// compileWorkers returns the number of threads that compile functions. Their low priority leaves busy cores to the node.
 func compileWorkers(args []string) int {
-	if !isRuntimeCode(args) {
+	if slices.Contains(args, frame.ArgOneThread) {
 		return 1
 	}
 	return min(runtime.NumCPU(), maxCompileWorkers)
@@ -89,10 +88,11 @@ func compile(skip []string, guarded bool) error {
 	}
 	hardenCompilerAfterLoad(skip)
 	dir := directoryPath(frame.FDCompileOut)
+	workers := compileWorkers(os.Args)
+	runtime.GOMAXPROCS(max(workers, runtime.GOMAXPROCS(0)))
+	ctx := experimental.WithCompilationWorkers(context.Background(), workers)
 	if slices.Contains(os.Args, frame.ArgRewritten) {
-		workers := compileWorkers(os.Args)
-		runtime.GOMAXPROCS(max(workers, runtime.GOMAXPROCS(0)))
-		return compileWithOutline(experimental.WithCompilationWorkers(context.Background(), workers), input, dir, guarded)
+		return compileWithOutline(ctx, input, dir, guarded)
 	}
 	m, err := rewriteInput(input, dir)
 	if err != nil {
@@ -106,7 +106,7 @@ func compile(skip []string, guarded bool) error {
 	if slices.Contains(os.Args, frame.ArgRewrite) {
 		return os.WriteFile(filepath.Join(dir, frame.WasmFile), m.Encode(), 0o600)
 	}
-	return compileWithOutline(context.Background(), m.Encode(), dir, guarded)
+	return compileWithOutline(ctx, m.Encode(), dir, guarded)
 }
 
 // rewriteInput returns the module to compile, and writes the files that belong to it. A language runtime that can have

@@ -70,7 +70,7 @@ func hardenBeforeLoad(skip []string, end int) []string {
 // 1.5 s and 75 MB.
 const (
 	compileMemory  = 2 << 30   // in addition to the memory at the start
-	workerMemory   = 256 << 20 // for each further thread that compiles
+	workerMemory   = 256 << 20 // for each further thread that compiles a language runtime or a library
 	compileSeconds = uint64(frame.CompileCPU / time.Second)
 	compileFile    = 1 << 30
 )
@@ -79,7 +79,10 @@ const (
 func hardenCompilerBeforeLoad(skip []string, end int) []string {
 	times := limitTimes(os.Args)
 	seconds := compileSeconds * times * uint64(frame.CompileCPUTimes(os.Args))
-	memory := compileMemory + workerMemory*int64(compileWorkers(os.Args)-1)
+	memory := int64(compileMemory)
+	if isRuntimeCode(os.Args) {
+		memory += workerMemory * int64(compileWorkers(os.Args)-1)
+	}
 	return applyLayers(skip, append(always(end), layer{LayerNice, yieldCPU}, layer{LayerLimits, func() error {
 		return limits(map[int]uint64{
 			unix.RLIMIT_FSIZE: compileFile * times, unix.RLIMIT_NOFILE: maxDescriptors, unix.RLIMIT_CPU: seconds,
