@@ -18,6 +18,7 @@ import (
 	"github.com/windrow-dev/windrow/node/server"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/workflow"
 )
 
@@ -39,6 +40,7 @@ func (n *Node) openLeader(context.Context) error {
 		WorkerTimeout: n.cfg.WorkerTimeout,
 		Confirm:       func(ctx context.Context) error { return n.cluster.ConfirmLeader(ctx) },
 		BlobSize:      n.blobs.Size,
+		CurrentModule: n.currentModule,
 		WaitIdle:      func(ctx context.Context) { n.replica.Store().WaitIdle(ctx) },
 		Awaited:       n.replica.Awaited,
 		Now:           now, Logger: n.log, Traces: n.taskTraces(machine, now), Poison: detector,
@@ -47,6 +49,23 @@ func (n *Node) openLeader(context.Context) error {
 		},
 	})
 	return nil
+}
+
+// currentModule implements lead.Config.CurrentModule.
+func (n *Node) currentModule(code workerproto.Code) (sdk string, ok bool) {
+	namespace := code.Namespace
+	settings, _ := n.server.Document(command.KindNamespace, "", namespace, 0)
+	if settings.Attributes.Paused || n.server.Machine().ModuleStopped(namespace, code.Module) { // an import would run its code
+		return "", false
+	}
+	if code.Module == queue.Builtin {
+		if code.Digest == builtin.BashDigest() {
+			return "", true
+		}
+		namespace = "" // all share this module
+	}
+	d, ok := n.server.Document(command.KindModule, namespace, code.Module, 0)
+	return d.Attributes.SDK, ok && d.Digest == code.Digest
 }
 
 // runLeader does the work of the leader whenever this node leads.
@@ -138,6 +157,11 @@ func (p currentMachine) Version() uint32 { return p.Machine().Version() }
 // Outstanding implements lead.Machine.
 func (p currentMachine) Outstanding(session queue.Fence) ([]state.Assigned, []state.Kill) {
 	return p.Machine().Outstanding(session)
+}
+
+// Movable implements lead.Machine.
+func (p currentMachine) Movable(from queue.Fence, assignments []queue.AssignmentRef, to []queue.Fence) []queue.AssignmentRef {
+	return p.Machine().Movable(from, assignments, to)
 }
 
 // Task implements lead.Machine.

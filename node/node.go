@@ -48,6 +48,7 @@ import (
 	"github.com/windrow-dev/windrow/queue/tracing"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/language"
+	"github.com/windrow-dev/windrow/runtime/worker"
 	"github.com/windrow-dev/windrow/sdk/wire"
 )
 
@@ -104,7 +105,8 @@ type Node struct {
 	egress    egress.Guard // for connections and webhooks
 	public    egress.Guard // for tasks without a connection
 	own       ownAddresses
-	hostCalls *hostcalls.Handler // nil if the node runs no tasks
+	hostCalls *hostcalls.Handler            // nil if the node runs no tasks
+	worker    atomic.Pointer[worker.Worker] // the same
 
 	// Only a worker node has this part.
 	servers *workernode.Servers

@@ -13,8 +13,6 @@ import (
 
 	"github.com/windrow-dev/windrow/api/nodes"
 	"github.com/windrow-dev/windrow/node/doctor"
-	"github.com/windrow-dev/windrow/queue"
-	"github.com/windrow-dev/windrow/runtime/builtin"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/language"
 	"github.com/windrow-dev/windrow/runtime/sandbox/self"
@@ -132,21 +130,8 @@ func (n *Node) prepareLanguages(context.Context) error {
 				n.log.Warn("failed to prepare a language; the next push of such a module tries again", "language", name, "err", err)
 			}
 		}
-		if err := n.prepareShell(context.Background()); err != nil && !errors.Is(err, host.ErrClosed) {
-			n.log.Warn("failed to prepare the shell; the next task of windrow.bash tries again", "err", err)
-		}
 	})
 	return nil
-}
-
-// prepareShell compiles the shell of windrow.bash. Otherwise, its first task would wait.
-func (n *Node) prepareShell(ctx context.Context) error {
-	m, err := n.modules.Fetch(ctx, builtin.BashDigest())
-	if err != nil {
-		return err
-	}
-	m.Name = queue.Builtin
-	return n.host.Compile(ctx, m)
 }
 
 // essentialLayers protect the files and the kernel of this machine from a guest that has

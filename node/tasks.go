@@ -123,12 +123,13 @@ func (r *taskReader) addTrace(d *queue.Detail) {
 	}
 }
 
-// observation is what the leader knows about a running attempt.
+// observation is what the leader knows about an assignment.
 type observation struct {
 	ID       queue.ID        `json:"id"`
 	Fence    queue.Fence     `json:"fence"`
 	At       int64           `json:"at,omitempty"`
 	Progress json.RawMessage `json:"progress,omitempty"`
+	Cold     bool            `json:"cold,omitempty"`
 }
 
 const (
@@ -155,6 +156,7 @@ func (r *taskReader) answerObserved(_ context.Context, body []byte) ([]byte, err
 		x := &ask.List[i]
 		b, ok := r.leader.Observed(x.ID, x.Fence)
 		if !ok {
+			x.Cold = r.leader.IsCold(x.Fence)
 			continue
 		}
 		x.At = b.At
@@ -165,7 +167,7 @@ func (r *taskReader) answerObserved(_ context.Context, body []byte) ([]byte, err
 	return json.Marshal(ask.List)
 }
 
-// observe adds what is not in the log: when the attempts have begun, and optionally
+// observe adds what is not in the log: when the attempts have begun or why not, and optionally
 // their progress. If the leader does not respond, the tasks stay as they are in the log.
 func (r *taskReader) observe(progress bool, views ...*queue.View) {
 	ask := observedAsk{Progress: progress}
@@ -176,6 +178,10 @@ func (r *taskReader) observe(progress bool, views ...*queue.View) {
 		}
 		if b, ok := r.leader.Observed(v.ID, v.Fence); ok {
 			observed(v, b.At, b.Progress)
+			continue
+		}
+		if r.leader.IsCold(v.Fence) {
+			v.WaitsFor = queue.WaitsForColdStart
 			continue
 		}
 		ask.List = append(ask.List, observation{ID: v.ID, Fence: v.Fence})
@@ -199,6 +205,9 @@ func (r *taskReader) observe(progress bool, views ...*queue.View) {
 	}
 	for i, v := range open {
 		observed(v, list[i].At, list[i].Progress)
+		if list[i].Cold {
+			v.WaitsFor = queue.WaitsForColdStart
+		}
 	}
 }
 

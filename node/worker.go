@@ -21,6 +21,9 @@ import (
 // ones have not ended by then.
 const handBack = 10 * time.Millisecond
 
+// warmUpWithin limits the time in which a new worker prepares the modules in use. A worker node is not ready before that.
+const warmUpWithin = 2 * time.Minute
+
 // openHostCalls lets the attempts on this node reach the cluster and external systems.
 func (n *Node) openHostCalls(context.Context) error {
 	if n.cfg.Role == RoleServer {
@@ -56,6 +59,11 @@ func (n *Node) openWorker(ctx context.Context) error {
 	if h, ok := n.host.(interface{ Waiting() int }); ok && n.cfg.Concurrency == 0 {
 		waiting = h.Waiting
 	}
+	cache, _ := n.host.(worker.CodeCache) // the sandboxes of tests may have none
+	var warmUp time.Duration
+	if n.cfg.PrepareLanguages {
+		warmUp = warmUpWithin
+	}
 	w := worker.New(worker.Config{
 		Name: n.folder.NodeID(), Incarnation: uint64(time.Now().UnixNano()), LockID: cmp.Or(n.parts.LockID, n.folder.LockID()),
 		Queues: n.cfg.Queues, Namespaces: namespaces,
@@ -63,7 +71,9 @@ func (n *Node) openWorker(ctx context.Context) error {
 		Modules: n.modules, Blobs: blobs.Values{Store: n.blobs}, HostCalls: n.hostCalls, Streams: n.hostCalls,
 		Files: blobs.Values{Store: n.blobs}, MaxFiles: n.cfg.MaxFiles,
 		Logs: n.live, MaxLog: n.cfg.MaxLog, MaxResult: n.cfg.MaxValue, Logger: n.log, Tracer: n.tracer, Waiting: waiting,
+		Cache: cache, WarmUp: warmUp,
 	})
+	n.worker.Store(w)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	n.run(func() {
@@ -77,6 +87,14 @@ func (n *Node) openWorker(ctx context.Context) error {
 		_ = w.Drain(ctx) // the worker logs the attempts that it had to kill, and the cluster repeats them
 	}
 	return nil
+}
+
+// warmingUp reports whether the worker of a worker node has yet to prepare the modules in use.
+func (n *Node) warmingUp() bool {
+	if w := n.worker.Load(); w != nil {
+		return w.WarmingUp()
+	}
+	return n.cfg.PrepareLanguages // HTTP opens first
 }
 
 // namespaces returns the namespaces to which the node's options or its certificate limit it, or nil.

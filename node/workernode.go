@@ -48,7 +48,7 @@ func (n *Node) openProxy(context.Context) error {
 		ln = tls.NewListener(ln, tlsConfig)
 	}
 	proxy := &workernode.Proxy{Servers: n.servers, Log: n.log, Scheme: n.cfg.scheme(), Local: loopback(n.cfg.HTTPAddr), Insecure: n.cfg.Insecure,
-		WriteMetrics: n.metrics.Write}
+		WriteMetrics: n.metrics.Write, WarmingUp: n.warmingUp}
 	srv := workernode.NewHTTPServer(proxy.Forward(transport), connlimit.Share(connlimit.OpenFiles())/2) // each needs a second one to a server
 	n.run(func() {
 		if err := srv.Serve(ln); err != http.ErrServerClosed {

@@ -103,6 +103,9 @@ const WaitsForDecision = "decision"
 // WaitsForVersion is its value while the leader checks whether a deferred task can continue with newer code.
 const WaitsForVersion = "version"
 
+// WaitsForColdStart is its value for an assigned task whose worker is still fetching, compiling or importing the module.
+const WaitsForColdStart = "cold start"
+
 // Attempt is a finished attempt in a task's history.
 type Attempt struct {
 	Number     uint32

@@ -37,7 +37,8 @@ type conn struct {
 	pending     []state.Assigned
 	wait        []delayedAssignment // payload not readable yet
 	kills       []state.Kill
-	concurrency *uint32 // new concurrency limit, nil if it has not changed
+	concurrency *uint32             // new concurrency limit, nil if it has not changed
+	warmUp      *workerproto.WarmUp // nil unless it is still to be sent
 	marks       []unansweredPush
 	err         error // reason of its end
 }
@@ -173,8 +174,8 @@ func (c *conn) next() (workerproto.Push, bool, error) {
 			p.Assignments = append(p.Assignments, a)
 		}
 	}
-	p.Kills, p.Concurrency = c.takeKills(), c.takeBound()
-	if len(p.Assignments)+len(p.Kills) == 0 && p.Concurrency == nil {
+	p.Kills, p.Concurrency, p.WarmUp = c.takeKills(), c.takeBound(), c.takeWarmUp()
+	if len(p.Assignments)+len(p.Kills) == 0 && p.Concurrency == nil && p.WarmUp == nil {
 		return p, false, nil
 	}
 	c.seq++
@@ -211,6 +212,14 @@ func (c *conn) takeBound() *uint32 {
 	n := c.concurrency
 	c.concurrency = nil
 	return n
+}
+
+func (c *conn) takeWarmUp() *workerproto.WarmUp {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	w := c.warmUp
+	c.warmUp = nil
+	return w
 }
 
 // takeKills returns the pending kills as soon as all assignments that they can refer to
@@ -298,7 +307,39 @@ func (c *conn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) error {
 	if err := c.recordHeartbeat(b); err != nil {
 		return err
 	}
+	c.recall(b.Cold)
+	if b.WantsWarmUp {
+		c.sendWarmUp()
+	}
 	return c.t.confirm(ctx)
+}
+
+// recall asks the worker to hand back those cold assignments for which a warmer worker has room.
+func (c *conn) recall(cold []workerproto.ColdAssignment) {
+	id := c.session.id
+	for _, m := range c.t.warmth.moves(id, cold) {
+		for _, a := range c.t.cfg.Machine.Movable(id, m.assignments, m.to) {
+			c.kill(state.Kill{Session: id, ID: a.ID, Fence: a.Fence})
+		}
+	}
+}
+
+// sendWarmUp sends the worker the modules in use, if they are known by now.
+func (c *conn) sendWarmUp() {
+	candidates, ok := c.t.warmth.modulesOfPeers(c.session.id, c.t.cfg.Machine.Workers())
+	if !ok {
+		return
+	}
+	var inUse []workerproto.ModuleInUse
+	for _, code := range candidates {
+		if sdk, current := c.t.cfg.CurrentModule(code); current {
+			inUse = append(inUse, workerproto.ModuleInUse{Code: code, SDK: sdk})
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.warmUp = &workerproto.WarmUp{Modules: bounded(inUse)}
+	c.signal()
 }
 
 func (c *conn) recordHeartbeat(b workerproto.Heartbeat) error {
@@ -315,6 +356,7 @@ func (c *conn) recordHeartbeat(b workerproto.Heartbeat) error {
 	c.heard(b.Seq)
 	s.heard = time.Now()
 	t.note(s, b.Begun)
+	t.warmth.record(s.id, &b)
 	if s.silent {
 		t.wakeMonitor()
 	}

@@ -69,6 +69,10 @@ func (d *dial) RunVersions(queue.ID) command.Versions { return nil }
 
 func (d *dial) Outstanding(queue.Fence) ([]state.Assigned, []state.Kill) { return nil, nil }
 
+func (d *dial) Movable(queue.Fence, []queue.AssignmentRef, []queue.Fence) []queue.AssignmentRef {
+	return nil
+}
+
 func (d *dial) Due() (int64, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

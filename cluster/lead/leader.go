@@ -23,6 +23,8 @@ type Sessions interface {
 	Workers() []queue.WorkerView
 	// Outstanding lists the assignments of an open session, and those of them to kill.
 	Outstanding(session queue.Fence) ([]state.Assigned, []state.Kill)
+	// Movable returns those assignments of a session for which other sessions have room.
+	Movable(from queue.Fence, assignments []queue.AssignmentRef, to []queue.Fence) []queue.AssignmentRef
 }
 
 // Machine reads the current state machine.
@@ -100,6 +102,9 @@ type Config struct {
 	Services func(log *slog.Logger) []Service
 	// BlobSize returns the size of a blob that this node has.
 	BlobSize func(digest string) (int64, error)
+	// CurrentModule reports whether new tasks of a module would run this code, and returns the digest of its SDK.
+	// Only workers that warm up need it.
+	CurrentModule func(workerproto.Code) (sdk string, ok bool)
 	// WaitIdle waits until the store has written what the last entries have changed, or
 	// until ctx ends. The backlog calls it between its entries while users wait for
 	// single tasks.
@@ -199,4 +204,10 @@ func (l *Leader) Observed(id queue.ID, assignment queue.Fence) (workerproto.Begu
 		return workerproto.Begun{}, false
 	}
 	return b, true
+}
+
+// IsCold reports whether an assignment waits until its worker has prepared the module.
+func (l *Leader) IsCold(assignment queue.Fence) bool {
+	t := l.term.Load()
+	return t != nil && t.warmth.isCold(assignment)
 }

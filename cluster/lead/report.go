@@ -19,7 +19,7 @@ func (c *conn) Report(ctx context.Context, r *workerproto.Report) (workerproto.R
 	if err != nil {
 		return workerproto.ReportReply{}, err
 	}
-	part := reportPart{limit: r.Limit, handBacks: r.HandBacks}
+	part := reportPart{limit: r.Limit, handBacks: r.HandBacks, moves: c.t.warmth.moves(c.session.id, r.ColdHandBacks)}
 	answer := workerproto.ReportReply{Later: later}
 	for more := true; more; more = len(results) > 0 {
 		part.results, results = split(results)
@@ -37,6 +37,7 @@ func (c *conn) Report(ctx context.Context, r *workerproto.Report) (workerproto.R
 type reportPart struct {
 	limit     workerproto.Limit
 	handBacks []queue.AssignmentRef
+	moves     []move
 	results   []command.TaskResult
 }
 
@@ -45,6 +46,9 @@ func (c *conn) report(ctx context.Context, r *reportPart) (workerproto.ReportRep
 	var cmds []command.Command
 	if r.limit.Seq > 0 {
 		cmds = append(cmds, &command.SetLimit{Session: id, Seq: r.limit.Seq, Running: r.limit.Running, Prefetch: r.limit.Prefetch})
+	}
+	for _, m := range r.moves {
+		cmds = append(cmds, &command.HandBack{Session: id, Items: m.assignments, To: m.to})
 	}
 	if len(r.handBacks) > 0 {
 		cmds = append(cmds, &command.HandBack{Session: id, Items: r.handBacks})
@@ -77,9 +81,9 @@ func (c *conn) answer(r *reportPart, cmds []command.Command, results []command.R
 	var a workerproto.ReportReply
 	for i, cmd := range cmds {
 		for _, n := range results[i].Refused {
-			switch cmd.(type) {
+			switch cmd := cmd.(type) {
 			case *command.HandBack:
-				a.Refused = append(a.Refused, r.handBacks[n].Fence)
+				a.Refused = append(a.Refused, cmd.Items[n].Fence)
 			case *command.Complete:
 				a.Refused = append(a.Refused, r.results[n].Fence)
 			}

@@ -120,6 +120,7 @@ func (c *cluster) lead() *lead.Leader {
 	c.depose()
 	l := lead.New(lead.Config{Machine: olderMachine{c.machine, &c.behind}, Proposer: c, Payloads: c.records, Submitter: newSubmitter(c.t, c.machine),
 		Runs: &c.runs, Values: &c.runs, BlobSize: c.sizes, Now: now, Logger: logger(c.t), WorkerTimeout: c.workerTimeout, Confirm: c.confirm,
+		CurrentModule: func(workerproto.Code) (string, bool) { return "", true },
 		Services: func(log *slog.Logger) []lead.Service {
 			return []lead.Service{webhook.NewDispatcher(&webhook.Config{Outboxes: c, Sender: c.sender, Proposer: c, Now: now}, log)}
 		}})
@@ -464,10 +465,14 @@ type node struct {
 	done chan struct{}
 }
 
-func startWorker(t testing.TB, name string, incarnation uint64, a workerproto.Connector, h *sandboxes) *node {
+func startWorker(t testing.TB, name string, incarnation uint64, a workerproto.Connector, h *sandboxes, options ...func(*worker.Config)) *node {
 	n := &node{host: h, done: make(chan struct{})}
-	n.Worker = worker.New(worker.Config{Name: name, Incarnation: incarnation, Concurrency: h.concurrency, MaxConcurrency: 3 * h.concurrency, Cores: 2,
-		Leader: a, Host: h, Modules: atHand{}, Blobs: atHand{}, Logger: logger(t)})
+	cfg := worker.Config{Name: name, Incarnation: incarnation, Concurrency: h.concurrency, MaxConcurrency: 3 * h.concurrency, Cores: 2,
+		Leader: a, Host: h, Modules: atHand{}, Blobs: atHand{}, Logger: logger(t)}
+	for _, option := range options {
+		option(&cfg)
+	}
+	n.Worker = worker.New(cfg)
 	ctx, cancel := context.WithCancel(context.Background())
 	n.kill = cancel
 	go func() {

@@ -26,6 +26,7 @@ type term struct {
 	decide   *decider
 	services []Service
 	sizes    *sizer
+	warmth   *warmth
 	work     sync.WaitGroup
 	wake     chan struct{} // wakes watch
 
@@ -40,7 +41,7 @@ type term struct {
 func newTerm(ctx context.Context, cfg *Config, number uint64) *term {
 	log := cfg.Logger.With("term", number)
 	t := &term{
-		cfg: cfg, ctx: ctx, log: log,
+		cfg: cfg, ctx: ctx, log: log, warmth: newWarmth(),
 		driver: newDriver(cfg), decide: newDecider(cfg, log), sizes: newSizer(cfg, log), wake: make(chan struct{}, 1),
 		sessions: map[queue.Fence]*session{}, attaching: map[string]bool{},
 		begun: map[queue.ID]workerproto.Begun{}, unknown: true,
@@ -140,6 +141,7 @@ func (t *term) forget(id queue.Fence) {
 	}
 	delete(t.sessions, id)
 	t.note(s, nil)
+	t.warmth.forget(id)
 	s.detach(workerproto.ErrEnded)
 }
 

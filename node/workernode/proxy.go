@@ -32,6 +32,8 @@ type Proxy struct {
 	Local, Insecure bool
 	// WriteMetrics writes the metrics of this node.
 	WriteMetrics func(io.Writer) error
+	// WarmingUp reports whether this node is still preparing the modules in use.
+	WarmingUp func() bool
 
 	rest httputil.ReverseProxy
 	warn sync.Once
@@ -58,6 +60,10 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		refuse(w, err)
+		return
+	}
+	if path.Clean(r.URL.Path) == "/readyz" && p.WarmingUp() {
+		refuse(w, refusal.New(wire.CodeBusy, "the node is not ready: it is joining the cluster and preparing the modules in use"))
 		return
 	}
 	if path.Clean(r.URL.Path) == metricsPath && (r.Method == http.MethodGet || r.Method == http.MethodHead) {

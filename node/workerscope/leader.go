@@ -69,6 +69,11 @@ func (c *conn) Report(ctx context.Context, r *workerproto.Report) (workerproto.R
 			checked.HandBacks = append(checked.HandBacks, back)
 		}
 	}
+	for _, back := range r.ColdHandBacks {
+		if !c.isForeign(back.Assignment.ID) {
+			checked.ColdHandBacks = append(checked.ColdHandBacks, back)
+		}
+	}
 	for i := range r.Results {
 		result := r.Results[i]
 		if c.isForeign(result.ID) {

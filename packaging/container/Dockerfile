@@ -10,5 +10,5 @@ ENV PATH=/usr/bin \
 USER 65532:65532
 VOLUME /var/lib/windrow
 EXPOSE 8080 8090
-HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/bin/windrowd", "--health"]
+HEALTHCHECK --interval=10s --timeout=5s --start-period=150s CMD ["/usr/bin/windrowd", "--health"]
 ENTRYPOINT ["/usr/bin/windrowd"]

@@ -86,6 +86,7 @@ type Push struct {
 	Assignments []Assignment
 	Kills       []Kill  // of assignments in this push or an earlier one
 	Concurrency *uint32 // as in HelloReply; nil if it has not changed
+	WarmUp      *WarmUp // the answer to Heartbeat.WantsWarmUp, or nil
 }
 
 // Assignment is a task for the worker to run.
@@ -130,6 +131,12 @@ type Kill struct {
 type Heartbeat struct {
 	Seq   uint64  // of the last push that arrived
 	Begun []Begun // attempts that have started and are not reported yet
+	// Cold lists the assignments that wait until the worker has prepared their code, oldest first.
+	Cold []ColdAssignment
+	// Warm lists all code that the worker has prepared, newest first. It is nil if the list has not changed on this connection.
+	Warm *WarmCode
+	// WantsWarmUp asks for the modules in use. The worker repeats it until a push answers.
+	WantsWarmUp bool
 }
 
 // Begun is an attempt that has started.
@@ -145,9 +152,10 @@ type Begun struct {
 // Report contains everything that a worker wants to commit. All of it takes
 // effect in one step, the limit first.
 type Report struct {
-	Limit     Limit
-	HandBacks []queue.AssignmentRef
-	Results   []Result
+	Limit         Limit
+	HandBacks     []queue.AssignmentRef
+	ColdHandBacks []ColdAssignment // further hand-backs, which should go to a worker that has their code
+	Results       []Result
 }
 
 // Limit is the number of assignments that a session may hold. Seq 0 means that the

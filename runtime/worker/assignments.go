@@ -123,6 +123,7 @@ func (w *Worker) submit(j *job, made *host.Attempt) {
 		made.OnCode = j.code.Store
 	}
 	made.OnBegin = func(at time.Time) { w.began(j, at) }
+	made.OnCold = func(code host.CodeName, cold bool) { w.setCold(j, workerproto.Code(code), cold) }
 	if j.trace != nil {
 		j.trace.submitted = time.Now()
 	}
@@ -165,6 +166,10 @@ func (w *Worker) kill(t *session, kills []workerproto.Kill) {
 		case j == nil:
 		case j.phase == preparing:
 			j.dropped = true
+			if j.cold != nil { // it must not wait for the end of the fetch
+				t.answer(j)
+				signal(w.work)
+			}
 		case j.phase == handed && k.Terminate:
 			stop = j.stop(stop, queue.ErrRevoked)
 		case j.phase == handed && k.Interrupt:

@@ -129,8 +129,9 @@ func (w *Worker) prepare(ctx context.Context, j *job, a *workerproto.Assignment,
 		return nil, nil, false
 	}
 	if !ok {
-		if m, err = w.cfg.Modules.Fetch(ctx, digest); err != nil {
-			return nil, passing("fetch module %s: %v", a.Spec.Module, err), true
+		var f *fault
+		if m, f = w.fetchModule(ctx, j, digest, a.SDK); f != nil {
+			return nil, f, true
 		}
 	}
 	if p.Blob != "" {

@@ -180,7 +180,7 @@ func (b *boss) handBacks() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, r := range b.reports {
-		n += len(r.HandBacks)
+		n += len(r.HandBacks) + len(r.ColdHandBacks)
 	}
 	return n
 }

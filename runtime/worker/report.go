@@ -75,6 +75,10 @@ func (t *session) takeOut(r *workerproto.Report) []*job {
 			break
 		}
 		n++
+		if j.outcome == nil && j.dropped && j.cold != nil {
+			r.ColdHandBacks = append(r.ColdHandBacks, j.coldAssignment())
+			continue
+		}
 		if j.outcome == nil {
 			r.HandBacks = append(r.HandBacks, queue.AssignmentRef{ID: j.id, Fence: j.fence})
 			continue

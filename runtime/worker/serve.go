@@ -130,15 +130,20 @@ func (w *Worker) receive(ctx context.Context, l *activeConn, t *session) error {
 		if p.Concurrency != nil {
 			w.setConcurrency(*p.Concurrency)
 		}
+		if p.WarmUp != nil {
+			w.warmer.receive(p.WarmUp)
+		}
 		if err := w.take(t, &p); err != nil {
 			return err
 		}
 	}
 }
 
-// beat sends heartbeats, and sends one earlier when an attempt has begun.
+// beat sends heartbeats, and sends one earlier when it has news. While jobs are cold, it sends one at
+// each check, because that makes the leader look for a warm worker with room.
 func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 	last := time.Now()
+	var warmVersion uint64 // of the list that the leader has
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -151,7 +156,9 @@ func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 		now := time.Now()
 		w.mu.Lock()
 		due := now.Sub(last) >= beatEvery || t.hasUnreportedStart() || now.Sub(last) >= progressEvery && t.hasUnreportedProgress()
-		b := workerproto.Heartbeat{Seq: l.seq.Load()}
+		b := workerproto.Heartbeat{Seq: l.seq.Load(), Cold: t.coldAssignments(), WantsWarmUp: w.warmer.wantsList.Load()}
+		b.Warm, warmVersion = w.warmer.changedSince(warmVersion)
+		due = due || len(b.Cold) > 0 || b.Warm != nil || b.WantsWarmUp
 		if due {
 			b.Begun = t.running()
 		}
@@ -168,7 +175,7 @@ func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 			}
 			last = now
 		}
-		timer.Reset(w.nextBeat(t, last))
+		timer.Reset(w.nextBeat(t, last, len(b.Cold) > 0))
 	}
 }
 
@@ -176,11 +183,11 @@ func (w *Worker) beat(ctx context.Context, l *activeConn, t *session) error {
 const soon = 50 * time.Millisecond
 
 // nextBeat returns the time until a heartbeat may be due.
-func (w *Worker) nextBeat(t *session, last time.Time) time.Duration {
+func (w *Worker) nextBeat(t *session, last time.Time, hasCold bool) time.Duration {
 	left := max(time.Until(last.Add(beatEvery)), 0)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.drowsy = t.handed == 0
+	w.drowsy = t.handed == 0 && !hasCold
 	if w.drowsy {
 		return left
 	}

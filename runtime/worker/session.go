@@ -56,6 +56,8 @@ type job struct {
 	submitted   bool   // the host has received it
 	interrupted bool   // the host must cancel it
 	kill        string // reason for the host to kill it
+	// cold is the code for which it waits, or nil.
+	cold *workerproto.Code
 	// aborted replaces the error of that kill. See abortAll.
 	aborted *queue.Error
 	// outcome is the result to report, nil to hand the task back.

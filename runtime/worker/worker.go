@@ -32,6 +32,8 @@ type Config struct {
 	Cores     int // CPU cores for the attempts; default: all
 	Leader    workerproto.Connector
 	Host      Host
+	Cache     CodeCache     // of Host; with nil, the worker never counts as warm
+	WarmUp    time.Duration // time limit for preparing the modules in use after the start; 0 prepares none
 	Modules   Modules
 	Blobs     Blobs
 	Files     Files
@@ -51,7 +53,7 @@ type Worker struct {
 	log *slog.Logger
 
 	work       chan struct{}   // there are results to report
-	fresh      chan struct{}   // an attempt may have begun: check whether a heartbeat is due
+	fresh      chan struct{}   // an attempt may have begun, or is cold: check whether a heartbeat is due
 	checkLease chan struct{}   // wakes watchLease
 	quiet      chan struct{}   // an attempt of the stopping worker has ended, or its report was committed
 	drained    chan struct{}   // the stopping worker has nothing left to wait for
@@ -61,6 +63,7 @@ type Worker struct {
 	ctx        context.Context // of Run
 	gaps       gaps
 	records    recordStore
+	warmer     *warmer
 	turns      *turns.Table // see account.Compute
 	// largeTurns are for large results. Those of other namespaces wait for their memory, so they must not wait behind other work.
 	largeTurns *turns.Table
@@ -93,8 +96,12 @@ func New(cfg Config) *Worker {
 	}
 	w.session, w.records = newSession(queue.Fence{}), recordStore{cfg: &w.cfg, slow: &w.slow, gaps: &w.gaps, accountOf: w.accountOf}
 	w.turns, w.largeTurns = turns.New(max(1, cfg.Cores/2)), turns.New(1)
+	w.warmer = newWarmer(&w.cfg)
 	return w
 }
+
+// WarmingUp reports whether the worker has yet to prepare the modules in use. It already accepts tasks meanwhile.
+func (w *Worker) WarmingUp() bool { return w.warmer.warmingUp.Load() }
 
 // errLeft reports that the session was ended by the worker.
 var errLeft = errors.New("the worker has left the cluster")
@@ -114,6 +121,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	var guard sync.WaitGroup
 	guard.Go(func() { w.watchLease(ctx) })
+	guard.Go(func() { w.warmer.warmUp(ctx) })
 	err := w.run(ctx)
 	cancel()
 	guard.Wait()

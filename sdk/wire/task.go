@@ -46,7 +46,7 @@ type Task struct {
 	// WaitsFor is the reason why a task waits: "time", "slot", "worker" if none serves its
 	// queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused
 	// queue", "paused run", "paused cluster", "stopped module" or "stopped namespace". A deferred task
-	// that waits for other work has "runs", or "signal NAME, NAME".
+	// that waits for other work has "runs", or "signal NAME, NAME". A received task has "cold start" while its worker prepares the module.
 	WaitsFor string `json:"waits_for,omitempty"`
 	// WaitsUntil is the time at which a deferred task continues at the latest, such as the next check of a sensor.
 	WaitsUntil Time `json:"waits_until,omitzero"`

@@ -72,7 +72,7 @@ func New() *pflag.FlagSet {
 	f.Bool("insecure", false, "allow --auth off beyond loopback and behind a proxy")
 	f.Bool("allow-weak-sandbox", false, "run tasks although this system lacks sandbox layers (Landlock, seccomp), or this binary was not built with make")
 	f.Bool("prepare-languages", true,
-		"compile the runtimes of Python and JavaScript, and the shell, in the background after the first start, so that the first push is quick")
+		"after the start, compile the runtimes of Python and JavaScript and the modules in use, so that the first push and the first tasks are quick")
 	f.String("secrets-key-file", "", "file with the keys that encrypt secrets (32 bytes, base64, one per line), the same on every server; "+
 		"servers also use the keys in secrets.key in their data directory, which a new single node creates")
 	f.StringSlice("egress-allow", nil,

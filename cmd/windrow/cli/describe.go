@@ -23,6 +23,7 @@ var waitTexts = map[string]string{
 	"stopped module":    "its module is stopped",
 	"paused cluster":    "the cluster is paused after a restore",
 	"stopped namespace": "its namespace is stopped",
+	"cold start":        "waits for its worker to compile or import the module",
 	"runs":              "waits for child runs",
 	"answer":            "waits for approval",
 	"decision":          "is being evaluated",

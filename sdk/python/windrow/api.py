@@ -689,7 +689,7 @@ class Task(_Task, total=False):
     arguments: str
     """`arguments` shows the arguments to people, such as `customer_id=4711`. It is redacted and can be shortened."""
     waits_for: str
-    """`waits_for` is the reason why a task waits: `time`, `slot`, `worker` if none serves its queue, `pool NAME`, `concurrency_key KEY`, `rate_limit`, `max_active_tasks`, `paused queue`, `paused run`, `paused cluster`, `stopped module` or `stopped namespace`. A deferred task that waits for other work has `runs`, or `signal NAME, NAME`."""
+    """`waits_for` is the reason why a task waits: `time`, `slot`, `worker` if none serves its queue, `pool NAME`, `concurrency_key KEY`, `rate_limit`, `max_active_tasks`, `paused queue`, `paused run`, `paused cluster`, `stopped module` or `stopped namespace`. A deferred task that waits for other work has `runs`, or `signal NAME, NAME`. A received task has `cold start` while its worker prepares the module."""
     waits_until: Time
     """`waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor."""
     unread_signals: list[str]

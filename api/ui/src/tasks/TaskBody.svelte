@@ -63,6 +63,13 @@
     if (task?.state === 'received') read();
   }
 
+  // A cold start has no events either.
+  $effect(() => {
+    if (task?.state !== 'received') return;
+    const timer = setInterval(read, 1000);
+    return () => clearInterval(timer);
+  });
+
   // A built-in step runs nothing in a sandbox, so it has no queue and no log.
   const built = $derived(task && codeless(task));
   const later = $derived(task?.ready_at && !ended(task.state) && new Date(task.ready_at) > new Date());
@@ -86,6 +93,7 @@
     if (task.state === 'success') return `${label(shownState(task))} ${times.ago(task.finished_at)}${took}${tries}.`;
     if (task.state === 'failure') return `Failed ${times.ago(task.finished_at)}${took}${tries}.`;
     if (ended(task.state)) return `${label(shownState(task))} ${times.ago(task.finished_at ?? task.created_at)}.`;
+    if (task.state === 'received' && task.waits_for) return `Assigned to ${task.worker}${tries}. ${waitText(task)}.`;
     if (task.state === 'received' || task.state === 'started')
       return `${task.started_at ? `Started ${times.ago(task.started_at)}` : 'Assigned'}${task.worker ? ` on ${task.worker}` : ''}${tries}.`;
     return `${waitText({ ...task, sensor }) || 'Waiting for a worker'}.`;

@@ -4,6 +4,7 @@ import { times } from '../base/times.svelte.js';
 const TEXTS = {
   slot: 'Waiting for a free slot',
   worker: 'No worker serves the queue',
+  'cold start': 'Waiting for the worker to compile or import the module',
   time: 'Waiting for its start time',
   rate_limit: 'Waiting for the rate limit',
   max_active_tasks: 'Waiting for other tasks of its run',

@@ -111,7 +111,7 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: 6
-      readinessProbe:
+      readinessProbe: # a new worker first prepares the modules in use, for up to two minutes
         httpGet: {path: /readyz, port: https, scheme: HTTPS}
         periodSeconds: 5
         timeoutSeconds: 5

@@ -2183,7 +2183,7 @@ export interface Task {
   queue: string;
   priority: number;
   state: "pending" | "received" | "started" | "retry" | "success" | "failure" | "revoked" | "skipped" | "upstream_failed" | "deferred" | "removed";
-  /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "paused run", "paused cluster", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs", or "signal NAME, NAME". */
+  /** `waits_for` is the reason why a task waits: "time", "slot", "worker" if none serves its queue, "pool NAME", "concurrency_key KEY", "rate_limit", "max_active_tasks", "paused queue", "paused run", "paused cluster", "stopped module" or "stopped namespace". A deferred task that waits for other work has "runs", or "signal NAME, NAME". A received task has "cold start" while its worker prepares the module. */
   waits_for?: string;
   /** `waits_until` is the time at which a deferred task continues at the latest, such as the next check of a sensor. */
   waits_until?: Time;
