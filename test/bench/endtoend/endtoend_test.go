@@ -10,6 +10,7 @@
 //	make bench-endtoend BENCHFLAGS='-only finished'
 //	make bench-endtoend BENCHFLAGS='-only later,fair,rates,keys'
 //	make bench-endtoend BENCHFLAGS='-only traces'
+//	make bench-endtoend BENCHFLAGS='-only join,rollout'
 //	make bench-endtoend BENCHFLAGS='-only push,sandboxes,waiting'    needs pip, and root for the memory
 //	make bench-endtoend BENCHFLAGS='-only python,compile,go' PRECOMPILE=1    builds windrowd like a release
 //	make bench-compare BASE=COMMIT      alternates with another build of windrowd
@@ -55,6 +56,8 @@ var measures = []measure{
 	{name: "idle3", aim: "–", run: idle3},
 	{name: "drain3", aim: "≥ 20,000/s", run: drain3},
 	{name: "failover", aim: "≤ 2 s", run: failover},
+	{name: "join", aim: "≤ 1,500 ms", run: join, seldom: true},
+	{name: "rollout", aim: "≤ 1,500 ms", run: rollout, seldom: true},
 	{name: "push", aim: "–", run: firstPush, seldom: true},
 	{name: "python", aim: "–", run: firstPython, seldom: true},
 	{name: "compile", aim: "–", run: compileGo, seldom: true},
