@@ -95,7 +95,10 @@ func (m *mysql) trackQuery(packet []byte, sql string) {
 			m.unrestorable = true
 		}
 	case hasAnyPrefix(code, "set global", "set @@global", "set persist", "set password", "set statement"):
-	// These apply to the server or to one statement, and must not be repeated.
+		// These apply to the server or to one statement, and must not be repeated. What follows them may apply to the session.
+		if strings.Contains(code, ";") || strings.Contains(code, ",") && !strings.HasPrefix(code, "set statement") {
+			m.unrestorable = true
+		}
 	case isSetting && isConstant && len(packet) < mysqlMaxInspected:
 		m.addSetup(packet)
 	case isSetting, mayLeaveState(code):
@@ -193,8 +196,9 @@ func (m *mysql) save(s *Session) error {
 		return errors.New("a task cannot wait after SET TRANSACTION: commit or roll back first, or use SET SESSION TRANSACTION")
 	case len(m.locks) > 0:
 		return errors.New("a task cannot wait while it holds a lock in MySQL: release it first")
-	case s.Lost:
-		return nil
+	}
+	if err := checkHiddenLocks(s); err != nil || s.Lost {
+		return err
 	}
 	// The tags let us find the value without decoding a result set.
 	rows, _, err = mysqlSendAndPing(s.Conn, mysqlCommand(comQuery, "SELECT CAST(CONCAT('<id>', LAST_INSERT_ID(), '<') AS BINARY) AS id LIMIT 1"))
@@ -202,6 +206,17 @@ func (m *mysql) save(s *Session) error {
 	s.Lost = found == nil
 	if !s.Lost {
 		m.InsertID = string(found[1])
+	}
+	return err
+}
+
+// checkHiddenLocks asks the server for named locks that the statements did not show, because they were taken twice
+// or in a procedure. The only way to count them is to release them, which closing the connection would do as well.
+// A server that lacks this function answers with an error, which counts as no locks.
+func checkHiddenLocks(s *Session) error {
+	rows, _, err := mysqlSendAndPing(s.Conn, mysqlCommand(comQuery, "SELECT CAST(CONCAT('<held>', RELEASE_ALL_LOCKS() > 0) AS BINARY) AS held LIMIT 1"))
+	if bytes.Contains(rows, []byte("<held>1")) {
+		return errors.New("a task cannot wait while it holds a lock in MySQL, and has now lost it: call RELEASE_LOCK once for each GET_LOCK")
 	}
 	return err
 }

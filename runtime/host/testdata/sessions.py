@@ -71,6 +71,8 @@ def mysql():
     for name in "ab":
         refused(Fatal, "holds a lock", sleep, 1)
         one(db, "DO release_lock(%s)", name)
+    one(db, "DO get_lock('a', 0), get_lock('a', 0), release_lock('a')")
+    refused(Fatal, "holds a lock", sleep, 1)
     with db.cursor(pymysql.cursors.SSCursor) as rows:
         rows.execute("SELECT repeat('x', 1000) FROM seq_1_to_500")
         one(connect(host="bank"), "CREATE TABLE copied ()")
@@ -91,7 +93,12 @@ def mysql():
         sleep(1)
         assert one(db, "SELECT last_insert_id()") == 105
     one(db, "CREATE PROCEDURE tokyo() SET time_zone = '+09:00'")
-    for before, after in (("SET @began = now()", "@began"), ("CALL tokyo()", "@@time_zone"), ("DELETE FROM ids", "row_count()")):
+    for before, after in (
+        ("SET @began = now()", "@began"),
+        ("CALL tokyo()", "@@time_zone"),
+        ("SET GLOBAL wait_timeout = 600, SESSION time_zone = '+09:00'", "@@time_zone"),
+        ("DELETE FROM ids", "row_count()"),
+    ):
         one(db, before)
         sleep(1)
         refused(pymysql.OperationalError, "", one, db, f"SELECT {after}")
