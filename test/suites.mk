@@ -252,10 +252,14 @@ bench-celery: programs ## run the same applications on Windrow and on Celery, in
 	@bin/tools/bench/bin/pip install --quiet --requirement test/bench/celery/requirements.txt
 	@go test ./test/bench/celery -count 1 -v -timeout 1h -args -bin "$(CURDIR)/bin/windrowd" -python "$(CURDIR)/bin/tools/bench/bin/python3" -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
 
+.PHONY: bench-peers
+bench-peers: EXAMPLES := hello
+bench-peers: build ## compare with River, Restate, Temporal, Airflow and wasmtime, and draw bin/peers.svg (needs root, PostgreSQL, pip and micromamba)
+	@test/bench/peers/run.sh -rounds $(or $(ROUNDS),3) -only '$(ONLY)'
+
 .PHONY: bench-functions
-bench-functions: embedded ## measure the steps of a function, beside Temporal if it is installed, and ASLEEP (100000) durable functions
+bench-functions: embedded ## measure the steps of a function, and ASLEEP (100000) durable functions
 	@go test ./test/chaos -run '^$$' -bench Functions_steps -benchtime 1x
-	@if command -v temporal >/dev/null; then python3 test/bench/functions/temporal.py; fi
 	@go test ./test/chaos -run '^$$' -bench Functions_asleep -benchtime $(or $(ASLEEP),100000)x -timeout 1h
 
 MEASURE = -count 1 -v -timeout 6h -args -bin "$(CURDIR)/bin/windrowd" $(BENCHFLAGS)
