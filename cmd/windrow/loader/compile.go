@@ -68,7 +68,7 @@ func buildGo(ctx context.Context, dir, out string, errs io.Writer) (string, erro
 	if _, err := exec.LookPath("go"); err != nil {
 		return "", cli.Usagef("the Go toolchain is not in PATH: install it from https://go.dev/dl/")
 	}
-	listed, err := toolchain(ctx, dir, errs, "list", "-deps", "-json=ImportPath,Dir,Standard,GoFiles", ".")
+	listed, err := toolchain(ctx, dir, errs, "list", "-deps", "-json=ImportPath,Dir,Name,Standard,GoFiles,Imports,Module", ".")
 	if err != nil {
 		return "", err
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/windrow-dev/windrow/cmd/windrow/testdata/ordinary/client"
 	"github.com/windrow-dev/windrow/sdk/guest"
 )
 
@@ -25,6 +26,9 @@ var _ = guest.Handle("child", func(ctx *guest.Context, _ struct{}) (int, error) 
 
 var _ = guest.Handle("get", func(*guest.Context, struct{}) (bool, error) {
 	_, err := http.Get("http://api/")
+	if err == nil {
+		_, err = client.API.Get("http://api/")
+	}
 	return err == nil, err
 }, guest.Connections("api"))
 
