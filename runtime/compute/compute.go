@@ -31,6 +31,7 @@ type request struct {
 	Format     string // of a key or a signature
 	Length     int
 	Iterations int
+	Checksum   uint32 // of the bytes so far
 	Locale     string
 	Zone       string
 	Time       int64 // seconds since 1970
@@ -41,6 +42,7 @@ type request struct {
 var functions = map[string]func(*request) ([]byte, error){
 	"hashUpdate":   hashUpdate,
 	"hashDigest":   hashDigest,
+	"crc32":        updateCRC32,
 	"hmac":         authenticate,
 	"pbkdf2":       derivePBKDF2,
 	"hkdf":         deriveHKDF,

@@ -15,6 +15,8 @@ import (
 	"encoding"
 	"fmt"
 	"hash"
+	"hash/crc32"
+	"strconv"
 )
 
 var hashes = map[string]crypto.Hash{
@@ -68,6 +70,11 @@ func hashDigest(r *request) ([]byte, error) {
 		return nil, err
 	}
 	return h.Sum(nil), nil
+}
+
+// updateCRC32 adds the input to Checksum, and returns the sum as a decimal number.
+func updateCRC32(r *request) ([]byte, error) {
+	return strconv.AppendUint(nil, uint64(crc32.Update(r.Checksum, crc32.IEEETable, r.inputs[0])), 10), nil
 }
 
 // authenticate takes a key and a message, and returns their HMAC.

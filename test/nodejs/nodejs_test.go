@@ -35,6 +35,18 @@ func TestAPIs(t *testing.T) {
 	s := newSite(t)
 	s.each(t, "testdata/apis/*", s.compare)
 	s.each(t, "testdata/sandbox/*", func(t *testing.T, file string) { s.inWindrow(t, file) })
+	t.Run("random values at import time", func(t *testing.T) {
+		file := s.write(t, "seed.js", `const seed = crypto.randomUUID(); require("windrow").task("run", () => seed)`)
+		if got := must(s.push(t, file)).Warnings; len(got) != 1 || !strings.HasPrefix(got[0], "seed.js:1: ") {
+			t.Errorf("got %q, want a warning that names the line", got)
+		}
+	})
+	t.Run("a missing module at import time", func(t *testing.T) {
+		file := s.write(t, "config.js", `try { require("fs").readFileSync(".env") } catch {}; require("windrow").task("run", () => 1)`)
+		if _, err := s.push(t, file); err == nil || !strings.Contains(err.Error(), `"optional-packages": ["fs"]`) {
+			t.Errorf("got %v, want an error that names the option", err)
+		}
+	})
 }
 
 func TestJobs(t *testing.T) {
@@ -134,12 +146,17 @@ func (s *site) effects() string {
 	return string(must(io.ReadAll(response.Body)))
 }
 
-func (s *site) inWindrow(t *testing.T, file string) []byte {
+func (s *site) push(t *testing.T, file string) (*wire.Module, error) {
 	archive, err := project.Build(t.Context(), file, project.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := s.client.Modules.Push(t.Context(), "job", bytes.NewReader(archive.Bytes)); err != nil {
+	module, _, err := s.client.Modules.Push(t.Context(), "job", bytes.NewReader(archive.Bytes))
+	return module, err
+}
+
+func (s *site) inWindrow(t *testing.T, file string) []byte {
+	if _, err := s.push(t, file); err != nil {
 		t.Fatal(err)
 	}
 	task, err := s.client.Tasks.SubmitWait(t.Context(), wire.Call{Task: "job.run"})

@@ -38,7 +38,7 @@ func Build(root, entry string) (Bundle, error) {
 		Bundle:        true,
 		Format:        api.FormatESModule,
 		Target:        api.ES2023,
-		// Builds for browsers and workers use fetch and Web Crypto. Those for Node.js tend to need node:http and node:fs.
+		// Builds for browsers and workers use fetch and Web Crypto. Those for Node.js tend to need node:fs.
 		Platform:   api.PlatformBrowser,
 		Conditions: []string{"worker", "module"},
 		// For browsers, esbuild would replace this variable with a constant.
@@ -50,7 +50,9 @@ func Build(root, entry string) (Bundle, error) {
 		Sourcemap:         api.SourceMapExternal,
 		SourcesContent:    api.SourcesContentExclude,
 		Metafile:          true,
-		Plugins:           []api.Plugin{{Name: "windrow", Setup: keepProvided}, {Name: "aws", Setup: avoidDOMParser}},
+		Plugins: []api.Plugin{
+			{Name: "windrow", Setup: keepProvided}, {Name: "node", Setup: preferNodeEntries}, {Name: "aws", Setup: preferNodeInAWS},
+		},
 	})
 	if len(result.Errors) > 0 {
 		return failure(result.Errors)
@@ -82,9 +84,28 @@ func keepProvided(build api.PluginBuild) {
 	})
 }
 
-// avoidDOMParser gives the AWS SDK the XML parser that it uses in Node.js. The one for browsers needs a DOM.
-func avoidDOMParser(build api.PluginBuild) {
-	build.OnLoad(api.OnLoadOptions{Filter: `@aws-sdk/xml-builder/.*/xml-parser\.browser\.js$`}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
+// nodeEntries has the files for Node.js of packages whose builds for browsers give other results without an error.
+// For example, form-data would send a Buffer as text.
+var nodeEntries = map[string]string{"axios": "dist/node/axios.cjs", "form-data": "lib/form_data.js", "node-fetch": "lib/index.js"}
+
+func preferNodeEntries(build api.PluginBuild) {
+	for name, entry := range nodeEntries {
+		build.OnResolve(api.OnResolveOptions{Filter: "^" + name + "$"}, func(args api.OnResolveArgs) (api.OnResolveResult, error) {
+			manifest := build.Resolve(name+"/package.json", api.ResolveOptions{ResolveDir: args.ResolveDir, Kind: args.Kind}).Path
+			file := filepath.Join(filepath.Dir(manifest), entry)
+			if _, err := os.Stat(file); manifest != "" && err == nil {
+				return api.OnResolveResult{Path: file}, nil
+			}
+			return api.OnResolveResult{}, nil // esbuild resolves a version with other files
+		})
+	}
+}
+
+// preferNodeInAWS gives the AWS SDK two parts that it uses in Node.js. For browsers, its XML parser needs a DOM, and
+// its checksums are computed in JavaScript, which is slow.
+func preferNodeInAWS(build api.PluginBuild) {
+	const parts = `(@aws-sdk/xml-builder/.*/xml-parser|@smithy/core/.*/checksum/index)\.browser\.js$`
+	build.OnLoad(api.OnLoadOptions{Filter: parts}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
 		code, err := os.ReadFile(strings.TrimSuffix(args.Path, ".browser.js") + ".js")
 		return api.OnLoadResult{Contents: new(string(code))}, err
 	})

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "digits.h"
 #include "host.h"
 #include "modules.h"
 #include "sdk.h"
@@ -169,6 +170,37 @@ static JSValue native_encode(ARGUMENTS)
 	return buffer;
 }
 
+// toHex(bytes) and toBase64(bytes) return a text.
+static JSValue native_to_digits(ARGUMENTS, int bits)
+{
+	UNUSED;
+	size_t size;
+	uint8_t *bytes;
+	if (bytes_of(ctx, argv[0], &bytes, &size))
+		return JS_EXCEPTION;
+	if (size >= 1 << 30)
+		return JS_ThrowRangeError(ctx, "string too long");
+	char *text = js_malloc(ctx, 2 * size + 2);
+	if (!text)
+		return JS_EXCEPTION;
+	JSValue result = JS_NewStringLen(ctx, text, digits_encode(text, bytes, size, bits));
+	js_free(ctx, text);
+	return result;
+}
+
+// fromHex(text) and fromBase64(text) return an ArrayBuffer.
+static JSValue native_from_digits(ARGUMENTS, int bits)
+{
+	UNUSED;
+	size_t size;
+	const char *text = JS_ToCStringLen(ctx, &size, argv[0]);
+	uint8_t *bytes = text ? js_malloc(ctx, size + 1) : NULL;
+	JSValue buffer = bytes ? JS_NewArrayBufferCopy(ctx, bytes, digits_decode(bytes, text, size, bits)) : JS_EXCEPTION;
+	js_free(ctx, bytes);
+	JS_FreeCString(ctx, text);
+	return buffer;
+}
+
 // fill(bytes) fills a typed array with random bytes.
 static JSValue native_fill(ARGUMENTS)
 {
@@ -275,6 +307,10 @@ static const JSCFunctionListEntry functions[] = {
 	JS_CFUNC_DEF("runJobs", 0, native_run_jobs),  JS_CFUNC_DEF("evaluate", 2, native_evaluate),
 	JS_CFUNC_DEF("import", 1, native_import),
 	JS_CFUNC_DEF("install", 1, native_install),
+	JS_CFUNC_MAGIC_DEF("toHex", 1, native_to_digits, HEX),
+	JS_CFUNC_MAGIC_DEF("fromHex", 1, native_from_digits, HEX),
+	JS_CFUNC_MAGIC_DEF("toBase64", 1, native_to_digits, BASE64),
+	JS_CFUNC_MAGIC_DEF("fromBase64", 1, native_from_digits, BASE64),
 };
 
 static int set_exports(JSContext *ctx, JSModuleDef *m)

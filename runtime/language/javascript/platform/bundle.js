@@ -8,7 +8,8 @@ import { resolve } from "node:path";
 function replacement({ path, importer }) {
   if (path === "abort-controller") return "module.exports = globalThis";
   if (!importer.includes("/undici/")) return undefined;
-  if (path === "../../global") return 'export * from "./src/dispatcher.js"';
+  if (path === "../../global")
+    return 'const dispatcher = require("windrow:dispatcher"); exports.getGlobalDispatcher = () => dispatcher';
   if (path === "node:worker_threads") return "module.exports = {}"; // it looks for an optional function there
   // It calls finished only to report timings, and isProxy only to take a shortcut.
   if (path === "node:stream") return 'module.exports = { ...require("node:stream"), finished() {} }';
@@ -47,6 +48,7 @@ const { metafile } = await build({
   metafile: true,
   define: {
     "process.versions.node": '"20.20.0"', // undici reads it
+    __UNDICI_IS_NODE__: "true", // selects the User-Agent
     "globalThis.FinalizationRegistry": "undefined", // undici would cancel a body as soon as its Response is freed
     "performance.markResourceTiming": "Function.prototype",
   },

@@ -132,9 +132,34 @@ function recordZone(timeZone) {
 
 const require = createRequire(import.meta.url);
 const isPublic = (name) => /^[a-z][\w/]*$/i.test(name) && !["sys", "wasi", "default"].includes(name);
+const modules = builtinModules.filter(isPublic);
+const exportsOf = (module) => Object.keys(require(module)).filter(isPublic);
 write(
   "modules",
-  tableOf(builtinModules.filter(isPublic), (name) => Object.keys(require(name)).filter(isPublic).join(" ")),
+  tableOf(modules, (module) => exportsOf(module).join(" ")),
+);
+
+/** Reports whether a value consists only of primitives, arrays and plain objects. */
+const isData = (value) =>
+  value === null ||
+  ["string", "number", "boolean"].includes(typeof value) ||
+  (typeof value === "object" &&
+    [undefined, Object, Array].includes(value.constructor) &&
+    Object.values(value).every(isData));
+
+// The data of these describes the process that runs this script.
+const OF_PROCESS = ["inspector", "inspector/promises", "module", "process", "repl", "tls"];
+const constantsOf = (module) =>
+  tableOf(
+    exportsOf(module).filter((name) => isData(require(module)[name])),
+    (name) => require(module)[name],
+  );
+write(
+  "constants",
+  tableOf(
+    modules.filter((module) => !OF_PROCESS.includes(module)),
+    constantsOf,
+  ),
 );
 
 for (const locale of LOCALES) write(locale, { ...recordDates(locale), ...recordNumbers(locale) });

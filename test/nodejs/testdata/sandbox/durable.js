@@ -13,6 +13,11 @@ const swallows = task("swallows", () => {
   }
 });
 
+const forgets = task("forgets", { connections: ["secure"] }, () => {
+  setImmediate(() => fetch("http://secure/first").then(() => fetch("http://secure/second")));
+});
+const givesUp = task("gives-up", { connections: ["secure"] }, () => void fetch("http://secure/slow?n=3600000"));
+
 task("run", { connections: ["v1", "secure"], timeout: "1m" }, async () => {
   // Keys and hashes survive replays and snapshots.
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -34,6 +39,16 @@ task("run", { connections: ["v1", "secure"], timeout: "1m" }, async () => {
     assert.equal((await (await http("v1")(target)).json()).url, "/v1/items?a=1");
   }
 
+  // A request goes out even if nobody awaits it, but does not keep the task from ending.
+  await forgets.delay().get();
+  assert.match(await (await fetch("http://secure/effects")).text(), /first.*second/);
+  await givesUp.delay().get();
+
+  await assert.rejects(echo.delay(2 ** 60).get(), /would round/);
+  assert.throws(() => RegExp.$1, /RegExp.\$1 is not supported/);
+  assert.throws(() => (process.env.TZ = "Asia/Tokyo"), /TZ is not supported/);
+  assert.throws(() => process.exit(), /process.exit is not supported/);
+  assert.throws(() => echo.delay(new Response()), /a Response cannot/);
   assert.throws(() => echo.delay([new Set()]), /a Set cannot/);
   await assert.rejects(returnsMap.delay().get(), /a Map cannot/);
   await assert.rejects(swallows.delay().get(), /node:fs.existsSync is not supported/);

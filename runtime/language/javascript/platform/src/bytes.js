@@ -12,3 +12,10 @@ export function toBuffer(data, encoding) {
 
 /** Returns a Buffer as a string if there is an encoding. */
 export const encoded = (buffer, encoding) => (encoding && encoding !== "buffer" ? buffer.toString(encoding) : buffer);
+
+const PIECE = 1 << 20;
+
+/** Splits bytes into parts that fit into a call of the host. */
+export function* piecesOf(bytes) {
+  for (let at = 0; at < bytes.length; at += PIECE) yield bytes.subarray(at, at + PIECE);
+}

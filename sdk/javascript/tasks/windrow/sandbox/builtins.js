@@ -1,5 +1,5 @@
 // Loads the libraries of runtime/language/javascript/platform on first use: web APIs, and the modules of Node.js.
-import { call, decode, encode, evaluate, exists, read } from "_windrow";
+import { call, decode, encode, evaluate, exists, fromBase64, fromHex, read, toBase64, toHex } from "_windrow";
 import { ask, askBytes, COMPUTE, REFUSE, RESOLVE } from "../src/host.js";
 import { holdWaits, Stream } from "./streams.js";
 import { readText } from "./archive.js";
@@ -28,8 +28,27 @@ const notSupported = (what) =>
   Object.assign(new Error(`${what} is not supported in Windrow`), { code: "ERR_NOT_SUPPORTED" });
 const resolveHost = (name) => JSON.parse(ask(host, RESOLVE, JSON.stringify({ host: name })));
 
+/** The exports of Node.js that are plain data, by module. A placeholder could not notice that code compares or tests it. */
+const nodeConstants = recorded("constants");
+
 /** The libraries import this as "windrow:sandbox". */
-const sandbox = { compute, decode, encode, holdWaits, notSupported, recorded, resolveHost, running, Stream };
+const sandbox = {
+  addPlaceholders,
+  compute,
+  decode,
+  encode,
+  fromBase64,
+  fromHex,
+  holdWaits,
+  nodeConstants,
+  notSupported,
+  recorded,
+  resolveHost,
+  running,
+  Stream,
+  toBase64,
+  toHex,
+};
 
 const loaded = new Map([
   ["windrow", windrow],
@@ -62,10 +81,11 @@ function load(id) {
   const path = `${FOLDER}${id.replace(":", "/")}.js`;
   const isMissing = id.startsWith("node:") && !exists(path);
   const exports = isMissing ? {} : runCommonJS(compileCommonJS(path)).default;
-  for (const name of id.startsWith("node:") && id !== "node:process" ? exportsOf(id) : []) {
-    if (!(name in exports))
-      exports[name] = placeholder(`${id}.${name}`, isMissing ? id.slice("node:".length) : undefined);
-  }
+  if (!id.startsWith("node:") || id === "node:process") return exports;
+  const module = id.slice("node:".length);
+  for (const [name, value] of Object.entries(nodeConstants[module] ?? {}))
+    if (!(name in exports)) exports[name] = value;
+  addPlaceholders(exports, id, exportsOf(id), isMissing ? module : undefined);
   return exports;
 }
 
@@ -82,16 +102,31 @@ export function runCommonJS(compiled) {
 /** The missing modules without which the project has said that it can do. */
 export const optionalModules = new Set();
 
+let refusedAtImport;
+
+/** Throws if the user's module has used a missing module while it was imported, even if it has caught the error. */
+export function checkImport() {
+  if (refusedAtImport) throw refusedAtImport;
+}
+
+/** Adds those of the names that an object lacks. Otherwise, the interpreter would only say "not a function". */
+export function addPlaceholders(object, objectName, names, missingModule) {
+  for (const name of names) if (!(name in object)) object[name] = placeholder(`${objectName}.${name}`, missingModule);
+}
+
 /**
  * Stands for an export that we lack. Packages import much that they never use, so it throws only when it is called or
- * converted. If its whole module is missing, that also fails the attempt: code that catches an error of node:fs
+ * converted. If its whole module is missing, that also fails the attempt or the upload: code that catches an error of node:fs
  * would otherwise conclude that a file does not exist.
  */
 function placeholder(name, missingModule) {
   function fail() {
     const error = notSupported(name);
-    if (missingModule && running() && !optionalModules.has(missingModule.split("/")[0].replaceAll("_", "-"))) {
-      call(REFUSE, JSON.stringify({ type: "unavailable_package", message: error.message }));
+    const option = missingModule?.split("/")[0].replaceAll("_", "-");
+    if (option && !optionalModules.has(option)) {
+      error.message += `. If the code can do without it, add "windrow": {"optional-packages": ["${option}"]} to package.json`;
+      if (running()) call(REFUSE, JSON.stringify({ type: "unavailable_package", message: error.message }));
+      else refusedAtImport ??= error;
     }
     throw error;
   }

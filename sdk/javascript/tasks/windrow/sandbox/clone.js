@@ -22,7 +22,7 @@ function copy(value, seen) {
   const kind = Object.prototype.toString.call(value).slice(8, -1);
   if (ArrayBuffer.isView(value)) {
     const buffer = copy(value.buffer, seen);
-    return keep(new value.constructor(buffer, value.byteOffset, value.length ?? value.byteLength));
+    return keep(new globalThis[kind](buffer, value.byteOffset, value.length ?? value.byteLength));
   }
   switch (kind) {
     case "Boolean":
@@ -46,6 +46,11 @@ function copy(value, seen) {
       for (const v of [...value]) result.add(copy(v, seen));
       return result;
     }
+    case "Blob":
+    case "File":
+    case "CryptoKey":
+    case "KeyObject":
+      return value; // immutable
     case "Promise":
     case "WeakMap":
     case "WeakSet":
@@ -62,6 +67,14 @@ function copy(value, seen) {
     return result;
   }
   const result = keep(Array.isArray(value) ? new Array(value.length) : {});
-  for (const key of Object.keys(value)) result[key] = copy(value[key], seen);
+  for (const key of Object.keys(value)) {
+    // An assignment to __proto__ would change the prototype instead.
+    Object.defineProperty(result, key, {
+      value: copy(value[key], seen),
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    });
+  }
   return result;
 }

@@ -23,7 +23,7 @@ export const console = {
   error: write,
   dir: (value) => write(inspect(value)),
   trace: (...args) =>
-    write("Trace: " + formatLine(args) + "\n" + new Error().stack.split("\n").slice(1).join("\n").trimEnd()),
+    write("Trace: " + formatLine(args) + "\n" + new Error().stack.split("\n").slice(2).join("\n").trimEnd()),
   assert: (condition, ...args) =>
     condition || write(...(args.length ? ["Assertion failed:", ...args] : ["Assertion failed"])),
   group: (...args) => {

@@ -1,5 +1,17 @@
 // Random numbers, which are new in each attempt.
 import { fill } from "_windrow";
+import { lineOf } from "../src/errors.js";
+import { running } from "../src/current.js";
+
+const MAX_PLACES = 10;
+const importPlaces = new Set();
+
+/** Names the lines that drew random bytes at import time. A generator of IDs that is seeded there repeats its IDs. */
+export const randomWarnings = () =>
+  [...importPlaces].map(
+    (place) =>
+      `${place}: all tasks share the random values that this line creates at import time: create IDs and keys in a task`,
+  );
 
 const hex = Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(2, "0"));
 
@@ -15,6 +27,7 @@ export const crypto = {
     }
     if (array.byteLength > 65536)
       throw new DOMException("getRandomValues fills at most 65536 bytes", "QuotaExceededError");
+    if (!running() && importPlaces.size < MAX_PLACES) importPlaces.add(lineOf(new Error()));
     fill(array);
     return array;
   },

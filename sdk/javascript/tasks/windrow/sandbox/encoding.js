@@ -1,5 +1,5 @@
 // TextEncoder, TextDecoder, atob and btoa.
-import { decode, encode } from "_windrow";
+import { decode, encode, fromBase64, toBase64 } from "_windrow";
 import { bytesOf, textOf } from "./bytes.js";
 
 export class TextEncoder {
@@ -45,6 +45,12 @@ function unfinished(bytes) {
   return 0;
 }
 
+/** Does the same for UTF-16, where they can also be the first half of a surrogate pair. */
+function unfinishedUTF16(bytes) {
+  const odd = bytes.length % 2;
+  return (bytes.at(-1 - odd) & 0xfc) === 0xd8 ? odd + 2 : odd;
+}
+
 export class TextDecoder {
   #kept = new Uint8Array(0);
   #begun = false;
@@ -67,7 +73,7 @@ export class TextDecoder {
       : this.encoding === "utf-8"
         ? unfinished(bytes)
         : this.encoding === "utf-16le"
-          ? bytes.length % 2
+          ? unfinishedUTF16(bytes)
           : 0;
     this.#kept = bytes.slice(bytes.length - rest);
     const text = this.#text(bytes.subarray(0, bytes.length - rest));
@@ -86,28 +92,13 @@ export class TextDecoder {
   }
 }
 
-const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-const values = new Int8Array(128).fill(-1);
-[...alphabet].forEach((letter, i) => (values[letter.charCodeAt(0)] = i));
-
 export function btoa(text) {
   text = String(text);
-  let result = "";
-  for (let i = 0; i < text.length; i += 3) {
-    const a = text.charCodeAt(i),
-      b = text.charCodeAt(i + 1),
-      c = text.charCodeAt(i + 2);
-    if (a > 255 || b > 255 || c > 255)
-      throw new DOMException(
-        "btoa accepts only characters up to U+00FF: encode the text first",
-        "InvalidCharacterError",
-      );
-    const n = (a << 16) | (b << 8) | c; // NaN counts as 0
-    result += alphabet[n >> 18] + alphabet[(n >> 12) & 63];
-    result += i + 1 < text.length ? alphabet[(n >> 6) & 63] : "=";
-    result += i + 2 < text.length ? alphabet[n & 63] : "=";
-  }
-  return result;
+  if (/[^\0-\xff]/.test(text))
+    throw new DOMException("btoa accepts only characters up to U+00FF: encode the text first", "InvalidCharacterError");
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return toBase64(bytes);
 }
 
 export function atob(text) {
@@ -115,15 +106,5 @@ export function atob(text) {
   if (text.length % 4 === 0) text = text.replace(/==?$/, "");
   if (text.length % 4 === 1 || /[^A-Za-z0-9+/]/.test(text))
     throw new DOMException("the text is not valid base64", "InvalidCharacterError");
-  const codes = [];
-  let bits = 0,
-    count = 0,
-    result = "";
-  for (let i = 0; i < text.length; i++) {
-    bits = ((bits << 6) | values[text.charCodeAt(i)]) & 0xffffff;
-    count += 6;
-    if (count >= 8) codes.push((bits >> (count -= 8)) & 255);
-    if (codes.length === 8192) result += String.fromCharCode.apply(null, codes.splice(0));
-  }
-  return result + String.fromCharCode.apply(null, codes);
+  return textOf(new Uint8Array(fromBase64(text)));
 }

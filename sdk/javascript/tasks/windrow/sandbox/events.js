@@ -49,7 +49,8 @@ export class EventTarget {
   #listeners = [];
   addEventListener(type, callback, options) {
     const once = Boolean(options?.once);
-    if (!callback || this.#listeners.some((l) => l.type === type && l.callback === callback)) return;
+    if (!callback || options?.signal?.aborted) return;
+    if (this.#listeners.some((l) => l.type === type && l.callback === callback)) return;
     this.#listeners.push({ type, callback, once });
     options?.signal?.addEventListener("abort", () => this.removeEventListener(type, callback));
   }
@@ -58,9 +59,10 @@ export class EventTarget {
   }
   dispatchEvent(event) {
     event.target = event.currentTarget = this;
-    this["on" + event.type]?.(event);
-    for (const { type, callback, once } of this.#listeners.slice()) {
-      if (type !== event.type || event.stopped) continue;
+    if (this instanceof AbortSignal) this.onabort?.(event);
+    for (const listener of this.#listeners.slice()) {
+      const { type, callback, once } = listener;
+      if (type !== event.type || event.stopped || !this.#listeners.includes(listener)) continue;
       if (once) this.removeEventListener(type, callback);
       if (typeof callback === "function") callback.call(this, event);
       else callback.handleEvent(event);

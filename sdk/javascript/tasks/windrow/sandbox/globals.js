@@ -25,12 +25,32 @@ export function restartClock() {
 
 const performance = { now: () => now() - start, timeOrigin: Date.now(), mark() {}, measure() {} };
 
+const env = new Proxy(
+  { NODE_ENV: "production" },
+  {
+    set(variables, name, value) {
+      if (name === "TZ" && !/^(Etc\/)?(UTC|GMT)$/.test(value || "UTC"))
+        throw new Error("TZ is not supported: Date always uses UTC, so pass timeZone to Intl or to your date library");
+      return Reflect.set(variables, name, String(value));
+    },
+  },
+);
+
+function writeLog(data, ...rest) {
+  console.log((typeof data === "string" ? data : new TextDecoder().decode(data)).replace(/\n$/, ""));
+  if (typeof rest.at(-1) === "function") timers.nextTick(rest.at(-1));
+  return true;
+}
+
 // Many packages read these. This is not Node.js.
 const process = {
+  [Symbol.toStringTag]: "process",
+  arch: "wasm32",
   argv: [],
-  env: { NODE_ENV: "production" },
+  env,
   pid: 1,
   platform: "windrow",
+  title: "windrow",
   version: "",
   versions: {},
   uptime: () => performance.now() / 1000,
@@ -44,12 +64,12 @@ const process = {
     { bigint: () => BigInt(Math.round(now() * 1e6)) },
   ),
   nextTick: timers.nextTick,
-  on() {
-    return process;
-  },
-  stderr: { isTTY: false, write: (text) => console.error(String(text).replace(/\n$/, "")) },
-  stdout: { isTTY: false, write: (text) => console.log(String(text).replace(/\n$/, "")) },
+  stderr: { isTTY: false, write: writeLog },
+  stdout: { isTTY: false, write: writeLog },
 };
+
+// A sandbox gets no signals, and so has no events.
+for (const name of ["on", "once", "off", "addListener", "removeListener"]) process[name] = () => process;
 
 const { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval, clearImmediate, queueMicrotask } = timers;
 

@@ -10,7 +10,8 @@ function add(target, methods) {
 
 add(Error, {
   captureStackTrace(object) {
-    const stack = new Error().stack.split("\n").slice(1).join("\n");
+    const frames = new Error().stack.split("\n").slice(2);
+    const stack = [Error.prototype.toString.call(object), ...frames].join("\n");
     Object.defineProperty(object, "stack", { value: stack, writable: true, configurable: true });
   },
 });
@@ -153,6 +154,16 @@ globalThis.WeakRef = class WeakRef {
     return this.#target;
   }
 };
+
+// QuickJS does not remember the last match, and these would be undefined.
+for (const name of "$1 $2 $3 $4 $5 $6 $7 $8 $9 $_ $& $+ $` $' input lastMatch lastParen leftContext rightContext".split(
+  " ",
+)) {
+  const get = () => {
+    throw new Error(`RegExp.${name} is not supported in Windrow: use the result of exec or match`);
+  };
+  Object.defineProperty(RegExp, name, { get, configurable: true });
+}
 
 // V8 adds the name of the time zone.
 for (const name of ["toString", "toTimeString"]) {

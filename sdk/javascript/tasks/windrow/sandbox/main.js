@@ -2,15 +2,16 @@
 import "./globals.js";
 import { preload } from "./web.js";
 import { call, decode, exists, install, read } from "_windrow";
-import { clearTimers, reject, settle, untilTimer } from "./timers.js";
+import { clearTimers, finishRequests, reject, settle, untilTimer } from "./timers.js";
 import { importEntry, meta, resolve, source } from "./modules.js";
 import { Attempt, fail } from "../src/attempt.js";
-import { ask, ENV, OUTPUT } from "../src/host.js";
+import { ask, ENV, OUTPUT, REMAINING } from "../src/host.js";
 import { formatErrors } from "./inspect.js";
 import { manifest } from "../src/manifest.js";
-import { optionalModules } from "./builtins.js";
+import { checkImport, optionalModules } from "./builtins.js";
 import { originalPlace, readText } from "./archive.js";
 import { parse } from "../src/json.js";
+import { randomWarnings } from "./crypto.js";
 import { requests } from "./streams.js";
 import { within } from "../src/current.js";
 import { restartClock } from "./globals.js";
@@ -52,20 +53,23 @@ function load() {
     Object.assign(process.env, env, JSON.parse(ask(host, ENV, "") || "{}"));
     preload(readText(`/app/${entry}`));
     settle(importEntry(`/app/${entry}`));
-    if (!/^(Etc\/)?(UTC|GMT)$/.test(process.env.TZ || "UTC")) {
-      throw new Error("TZ is not supported: Date always uses UTC, so pass timeZone to Intl or to your date library");
-    }
+    checkImport();
     clearTimers();
   });
 }
 
-const describe = () => guarded(() => void ask(host, OUTPUT, JSON.stringify(manifest())));
+function describe() {
+  const warnings = randomWarnings();
+  return guarded(() => void ask(host, OUTPUT, JSON.stringify({ ...manifest(), ...(warnings.length && { warnings }) })));
+}
 
 function run() {
   restartClock();
   return guarded(() => {
     const attempt = new Attempt(host, parse(decode(read()), "invalid_arguments"));
-    return settle(attempt.run(), () => attempt.idle(untilTimer));
+    const status = settle(attempt.run(), () => attempt.idle(untilTimer));
+    if (status === 0) finishRequests(() => Number(ask(host, REMAINING)));
+    return status;
   });
 }
 

@@ -130,6 +130,9 @@ export class Stream {
 
 export const hasStreams = () => streams.size > 0;
 
+/** Reports whether a stream is about to open, or expects the server to speak. */
+export const expectsAnswer = () => hasStreams() && [...streams].some((stream) => stream.busyFor > QUIET);
+
 /** Delays durable waits until the returned function is called. While one is delayed, hurry is called, which returns true if it has done something. */
 export function holdWaits(hurry) {
   holds.add(hurry);

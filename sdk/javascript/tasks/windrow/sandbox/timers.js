@@ -1,24 +1,46 @@
-// Timers and the event loop. A task ends when its result is there; timers that are left do not run.
+// Timers and the event loop. A task ends when its result is there; see finishRequests for what is left.
 import { now, runJobs, sleep } from "_windrow";
 import { Cancelled } from "../src/errors.js";
-import { hasStreams, Stream } from "./streams.js";
+import { expectsAnswer, hasStreams, Stream } from "./streams.js";
 import { running } from "../src/current.js";
 
-let timers = new Map(),
-  next = 1;
+const timers = new Map(); // the pending ones, by id
+const queue = []; // the same, the next one last. Timers with the same time run in the order of their last start
+let next = 1;
+let turnStart = 0; // of the event loop
+
+/** Returns the number of timers that are due after a time. */
+function countAfter(at) {
+  let [low, high] = [0, queue.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (queue[middle].at > at) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function schedule(timer, at) {
+  unschedule(timer);
+  timer.at = at;
+  timers.set(timer.id, timer);
+  queue.splice(countAfter(at), 0, timer);
+  return timer;
+}
+
+function unschedule(timer) {
+  if (timers.delete(timer.id)) queue.splice(queue.lastIndexOf(timer), 1);
+}
 
 class Timeout {
+  isCleared = false;
   constructor(callback, delay, args, repeat) {
     if (typeof callback !== "function") throw new TypeError("the first argument of a timer must be a function");
     this.delay = Math.max(repeat ? 1 : 0, Number(delay) || 0);
     Object.assign(this, { callback, args, repeat, id: next++, referenced: true });
-    this.refresh();
   }
   refresh() {
-    this.at = now() + this.delay;
-    timers.delete(this.id); // timers with the same time run in the order of their last start
-    timers.set(this.id, this);
-    return this;
+    return this.isCleared ? this : schedule(this, now() + this.delay);
   }
   ref() {
     this.referenced = true;
@@ -36,10 +58,19 @@ class Timeout {
   }
 }
 
-export const setTimeout = (callback, delay, ...args) => new Timeout(callback, delay, args, false);
-export const setInterval = (callback, delay, ...args) => new Timeout(callback, delay, args, true);
-export const setImmediate = (callback, ...args) => new Timeout(callback, 0, args, false);
-export const clearTimeout = (timer) => void timers.delete(Number(timer ?? 0));
+export const setTimeout = (callback, delay, ...args) => new Timeout(callback, delay, args, false).refresh();
+export const setInterval = (callback, delay, ...args) => new Timeout(callback, delay, args, true).refresh();
+
+/** It precedes the timeouts that were set in the same turn. */
+class Immediate extends Timeout {}
+export const setImmediate = (callback, ...args) => schedule(new Immediate(callback, 0, args, false), turnStart);
+
+export function clearTimeout(handle) {
+  const timer = handle instanceof Timeout ? handle : timers.get(Number(handle));
+  if (!timer) return;
+  timer.isCleared = true;
+  unschedule(timer);
+}
 export const clearInterval = clearTimeout,
   clearImmediate = clearTimeout;
 export const queueMicrotask = (callback) => void Promise.resolve().then(callback);
@@ -56,11 +87,14 @@ function runMicrotasks() {
 }
 
 /** Removes all timers. */
-export const clearTimers = () => timers.clear();
+export function clearTimers() {
+  timers.clear();
+  queue.length = 0;
+  turnStart = 0;
+}
 
 /** Returns the milliseconds until the next timer, apart from one. */
-export const untilTimer = (except) =>
-  [...timers.values()].reduce((at, timer) => (timer === except ? at : Math.min(at, timer.at)), Infinity) - now();
+export const untilTimer = (except) => (queue.findLast((timer) => timer !== except)?.at ?? Infinity) - now();
 
 const LONGEST_SLEEP = 100; // milliseconds, after which the attempt looks for a cancellation
 
@@ -74,11 +108,11 @@ function runEvent() {
     if (left === Infinity) return false;
     sleep(Math.min(left, LONGEST_SLEEP));
   }
-  let first;
-  for (const timer of timers.values()) if (!first || timer.at < first.at) first = timer;
-  if (!first || first.at > now()) return true;
+  const first = queue.at(-1);
+  turnStart = now();
+  if (!first || first.at > turnStart) return true;
   if (first.repeat) first.refresh();
-  else timers.delete(first.id);
+  else unschedule(first);
   first.callback(...first.args);
   return true;
 }
@@ -123,4 +157,32 @@ export function settle(promise, idle = () => false) {
       Stream.poll(0); // pools must learn which sockets a durable wait has closed before the function continues
     else if (!runEvent()) throw new Error("the code waits for a promise that nothing can settle");
   }
+}
+
+const GRACE = 2000; // milliseconds
+
+// Drivers often start a request with setImmediate.
+const mayHaveRequests = () => expectsAnswer() || queue.some((timer) => timer instanceof Immediate);
+
+/**
+ * Continues the requests that a task has not awaited, such as a last notification, because Node.js would still send them.
+ * The task may also have given up on a slow one, so they get little time. Their errors only go to the log: a failure
+ * would repeat a task that has succeeded. remaining returns the milliseconds until the attempt's time limit.
+ */
+export function finishRequests(remaining) {
+  if (!mayHaveRequests()) return;
+  for (const timer of [...queue]) if (!(timer instanceof Immediate)) clearTimeout(timer);
+  let isOver = false;
+  setTimeout(() => (isOver = true), Math.min(GRACE, remaining() / 2));
+  const warn = (error) => console.warn("warning: after the task had returned:", error);
+  while (!isOver && mayHaveRequests()) {
+    try {
+      runEvent();
+      runMicrotasks();
+    } catch (error) {
+      warn(error);
+    }
+  }
+  for (const reason of unhandled.values()) warn(reason);
+  if (expectsAnswer()) warn("a request was cut off before its answer: await it, or abort it");
 }

@@ -53,9 +53,9 @@ export class URLSearchParams {
     if (from !== null && typeof from === "object") {
       const pairs = typeof from[Symbol.iterator] === "function" ? [...from] : Object.entries(from);
       for (const pair of pairs) {
-        const [name, value, ...more] = pair;
-        if (value === undefined || more.length) throw new TypeError("each entry must be a name and a value");
-        this.#list.push([String(name).toWellFormed(), String(value).toWellFormed()]);
+        const parts = typeof pair === "string" ? [] : [...pair];
+        if (parts.length !== 2) throw new TypeError("each entry must be a name and a value");
+        this.#list.push(parts.map((part) => String(part).toWellFormed()));
       }
     } else {
       this.replace(String(from).replace(/^\?/, ""));

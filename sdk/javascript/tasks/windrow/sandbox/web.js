@@ -1,10 +1,29 @@
 // Installs the globals that come from libraries. A module pays only for those that it uses.
 import { install } from "./globals.js";
-import { require } from "./builtins.js";
+import { addPlaceholders, require } from "./builtins.js";
 import { URL } from "./url.js";
 import { URLSearchParams } from "./urlencode.js";
 
 install({ require, URL, URLSearchParams });
+
+// Packages recognize these by their tags. Without one, axios would send URLSearchParams as an empty object.
+for (const type of [
+  AbortController,
+  AbortSignal,
+  CustomEvent,
+  DOMException,
+  Event,
+  EventTarget,
+  TextDecoder,
+  TextEncoder,
+  URL,
+  URLSearchParams,
+]) {
+  Object.defineProperty(type.prototype, Symbol.toStringTag, { value: type.name, configurable: true });
+}
+
+// Packages test for the other functions of process, so those stay undefined.
+addPlaceholders(process, "process", ["abort", "chdir", "exit", "kill"]);
 
 // The globals of each library, and the words that show that a module will probably use it.
 const libraries = {

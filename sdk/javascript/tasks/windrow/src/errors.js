@@ -108,13 +108,18 @@ export const inSources = (text) =>
     (place, bundle, line, column = Infinity) => originalPlace?.(bundle, Number(line), Number(column)) ?? place,
   );
 
+/** Returns the lines of an error's stack that follow its message. */
+const framesOf = (error) =>
+  inSources(String(error.stack ?? "").replace(`: ${error.message}\n`, "\n"))
+    .split("\n")
+    .filter((line) => /^\s+at /.test(line));
+
 /** Returns the text of an error with its stack and its causes, without the frames of this SDK. */
 export function trace(error, depth = 0) {
   if (!(error instanceof Error)) return messageOf(error);
   const head = error.message ? `${error.name}: ${error.message}` : error.name;
-  let stack = inSources(String(error.stack ?? ""));
-  if (stack.startsWith(error.name)) stack = stack.slice(stack.indexOf("\n    at ") + 1 || stack.length);
-  const frames = stack.split("\n").filter((line) => line.trim() && !/\/sdk\/windrow\/|node:internal/.test(line));
+  const frames = framesOf(error).filter((line) => !/\/sdk\/windrow\/|node:internal/.test(line));
+  while (frames.at(-1)?.endsWith("(native)")) frames.pop(); // the event loop
   const lines = [head, ...frames.map((line) => line.replace("/app/", "")).slice(0, 30)];
   if (error.cause !== undefined && depth < 5) lines.push("Caused by: " + trace(error.cause, depth + 1));
   for (const inner of error.errors ?? []) if (depth < 5) lines.push("With: " + trace(inner, depth + 1));
@@ -123,10 +128,7 @@ export function trace(error, depth = 0) {
 
 /** Returns the file and line of the user's code that is nearest to an error, such as "tasks.js:12". */
 export function lineOf(error) {
-  const frames = inSources(String(error.stack ?? ""))
-    .split("\n")
-    .filter((line) => /^\s+at /.test(line));
-  const own = frames.find(
+  const own = framesOf(error).find(
     (line) => /:\d+/.test(line) && !/\/windrow\/(src|sandbox|platform)\/|node:internal/.test(line),
   );
   return own?.match(/([^\s(]+?:\d+)(:\d+)?\)?$/)?.[1].replace(/^\/app\/|^file:\/\//, "") ?? "its function";

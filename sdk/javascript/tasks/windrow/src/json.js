@@ -7,6 +7,9 @@ export function checkValue(value) {
   if (value instanceof Set) throw new TypeError("a Set cannot be sent as JSON: use [...set]");
   if (value instanceof Promise) throw new TypeError("a Promise cannot be sent as JSON: await it");
   if (value instanceof ArrayBuffer) throw new TypeError("an ArrayBuffer cannot be sent as JSON: encode it as base64");
+  const kind = value?.[Symbol.toStringTag]; // of a Response, a Blob or an iterator, for example
+  if (kind && typeof value === "object" && !ArrayBuffer.isView(value) && JSON.stringify(value) === "{}")
+    throw new TypeError(`a ${kind} cannot be sent as JSON: convert it to a string, an array or a plain object`);
   if (typeof value === "number" && !Number.isFinite(value))
     throw new TypeError(`${value} cannot be sent as JSON: use null or a string`);
   return value;
@@ -24,12 +27,15 @@ export function parse(text, type = "invalid_value") {
   const value = JSON.parse(text);
   if (!hasLargeNumber(value)) return value;
   for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g)) {
-    if (/^-?\d{16,}$/.test(token) && String(Number(token)) !== token) {
+    if (/^-?\d{16,}$/.test(token) && !isExact(token)) {
       throw new Fatal(`JavaScript would round the integer ${token}: send it as a string`, { type });
     }
   }
   return value;
 }
+
+/** Reports whether a number keeps both the digits and the value of an integer. 2 ** 60 prints other digits than it has. */
+const isExact = (digits) => String(Number(digits)) === digits && BigInt(Number(digits)) === BigInt(digits);
 
 function hasLargeNumber(value) {
   if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;

@@ -1,6 +1,6 @@
 // AES-GCM, on a host function that takes whole messages.
 import { StringDecoder } from "node:string_decoder";
-import { notSupported } from "windrow:sandbox";
+import { addPlaceholders, notSupported } from "windrow:sandbox";
 import { toBuffer } from "../bytes.js";
 import { compute, secretOf } from "./keys.js";
 
@@ -74,3 +74,5 @@ export class Cipher {
     );
   }
 }
+
+addPlaceholders(Cipher.prototype, "node:crypto.Cipher", ["end", "on", "pipe", "setAutoPadding", "write"]);

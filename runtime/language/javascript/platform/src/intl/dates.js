@@ -47,7 +47,7 @@ export class DateTimeFormat {
     const { locale, table } = findLocale(locales);
     requireDefaults(options, { calendar: "gregory", numberingSystem: "latn", dayPeriod: undefined });
     this.#locale = locale;
-    this.#zone = zones.ids[String(options.timeZone ?? "UTC").toLowerCase()];
+    this.#zone = zones.ids[String(options.timeZone === undefined ? "UTC" : options.timeZone).toLowerCase()];
     this.#zoneStyle = options.timeZoneName;
     if (typeof this.#zone !== "string") throw new RangeError(`Invalid time zone specified: ${options.timeZone}`);
     if (this.#zoneStyle && table !== findLocale().table) throw unsupported(`timeZoneName in ${locale}`);

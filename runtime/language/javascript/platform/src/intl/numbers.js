@@ -66,7 +66,8 @@ export class NumberFormat {
   formatToParts(value) {
     const number = Number(value);
     if (!Number.isFinite(number)) throw unsupported(`formatting ${number}`);
-    const decimal = /^-?\d+(\.\d+)?$/.test(value) ? String(value) : String(number); // strings and BigInts keep all digits
+    const isDecimal = /^\s*[+-]?\d+(\.\d+)?\s*$/.test(value); // strings and BigInts keep all digits
+    const decimal = String(isDecimal ? value : number);
     const pattern = number < 0 || Object.is(number, -0) ? this.#patterns.negative : this.#patterns.positive;
     return pattern.split("|").flatMap((part) => {
       const [type, text] = part.split(":");

@@ -1,37 +1,73 @@
-// The npm package buffer, with base64url, the interpreter's fast UTF-8, and the methods that drivers call directly.
+// The npm package buffer, with base64url, the interpreter's fast encodings, and the methods that drivers call directly.
 import { Buffer, kMaxLength, SlowBuffer } from "buffer/";
 import { Blob, File } from "../../node_modules/formdata-node/lib/form-data.js";
-import { decode, encode } from "windrow:sandbox";
+import { decode, encode, fromBase64, fromHex, toBase64, toHex } from "windrow:sandbox";
 
 const { from, byteLength, isEncoding, prototype } = Buffer;
 const { toString, write } = prototype;
 
-const isUTF8 = (encoding) => !encoding || encoding === "utf8" || encoding === "utf-8";
-const isBase64URL = (encoding) => typeof encoding === "string" && encoding.toLowerCase() === "base64url";
-const forReading = (encoding) => (isBase64URL(encoding) ? "base64" : encoding); // it accepts both alphabets
+const toBase64URL = (bytes) => toBase64(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+const utf8 = { toBytes: (text) => encode(text.toWellFormed()), toText: decode };
+const codecs = new Map([
+  ["utf8", utf8],
+  ["utf-8", utf8],
+  ["hex", { toBytes: fromHex, toText: toHex }],
+  ["base64", { toBytes: fromBase64, toText: toBase64 }],
+  ["base64url", { toBytes: fromBase64, toText: toBase64URL }],
+]);
 
-Buffer.isEncoding = (encoding) => isEncoding(forReading(encoding));
+/** Returns undefined for an encoding that is left to the package. */
+const codecOf = (encoding) => (encoding ? codecs.get(String(encoding).toLowerCase()) : utf8);
+const bytesOf = (value, encoding) => (typeof value === "string" ? codecOf(encoding)?.toBytes(value) : undefined);
 
-Buffer.from = (value, encoding, length) =>
-  typeof value === "string" && isUTF8(encoding)
-    ? from(encode(value.toWellFormed()))
-    : from(value, forReading(encoding), length);
+Buffer.isEncoding = (encoding) => Boolean(encoding && codecOf(encoding)) || isEncoding(encoding);
+Buffer.byteLength = (value, encoding) => bytesOf(value, encoding)?.byteLength ?? byteLength(value, encoding);
 
-Buffer.byteLength = (value, encoding) =>
-  typeof value === "string" && isUTF8(encoding)
-    ? encode(value.toWellFormed()).byteLength
-    : byteLength(value, forReading(encoding));
+Buffer.from = (value, encoding, length) => {
+  const bytes = bytesOf(value, encoding);
+  return bytes ? from(bytes) : from(value, encoding, length);
+};
 
+// It writes only whole characters.
 prototype.write = function (text, ...rest) {
-  if (rest.includes("hex")) text = text.slice(0, text.search(/[^\da-f]|$/i) & ~1); // the package would read "1z" as 1
-  return write.call(this, text, ...rest.map(forReading));
+  if (typeof text !== "string") throw new TypeError("argument must be a string");
+  const encoding = rest.find((arg) => typeof arg === "string");
+  const [offset = 0, length = this.length] = rest.filter((arg) => typeof arg !== "string");
+  if (!(offset >= 0 && offset <= this.length && length >= 0))
+    throw new RangeError("Attempt to write outside buffer bounds");
+  const codec = codecOf(encoding);
+  if (!codec) return write.call(this, text, offset, /^(ucs|utf)/i.test(encoding) ? length & ~1 : length, encoding);
+  const bytes = new Uint8Array(codec.toBytes(text));
+  let size = Math.min(bytes.length, length, this.length - offset);
+  while (codec === utf8 && (bytes[size] & 0xc0) === 0x80) size--;
+  this.set(bytes.subarray(0, size), offset);
+  return size;
 };
 
 prototype.toString = function (encoding, start = 0, end = this.length) {
-  if (isUTF8(encoding)) return decode(this.subarray(Math.max(start, 0), Math.max(end, 0)));
-  const text = toString.call(this, forReading(encoding), start, end);
-  return isBase64URL(encoding) ? text.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "") : text;
+  const codec = codecOf(encoding);
+  return codec
+    ? codec.toText(this.subarray(Math.max(start, 0), Math.max(end, 0)))
+    : toString.call(this, encoding, start, end);
 };
+
+// The package never finds an empty value.
+for (const [name, usualStart] of Object.entries({ indexOf: 0, lastIndexOf: Infinity })) {
+  const search = prototype[name];
+  prototype[name] = function (value, start, encoding) {
+    if (value?.length !== 0) return search.call(this, value, start, encoding);
+    return this.subarray(0, typeof start === "number" ? start : usualStart).length;
+  };
+}
+
+// Here it accepts a Buffer, but no other Uint8Array.
+for (const name of ["copy", "equals", "indexOf", "lastIndexOf"]) {
+  const method = prototype[name];
+  prototype[name] = function (other, ...rest) {
+    const isPlain = other instanceof Uint8Array && !Buffer.isBuffer(other);
+    return method.call(this, isPlain ? from(other.buffer, other.byteOffset, other.length) : other, ...rest);
+  };
+}
 
 for (const encoding of ["ascii", "base64", "base64url", "hex", "latin1", "ucs2", "utf8"]) {
   prototype[`${encoding}Slice`] = function (start, end) {

@@ -1,7 +1,7 @@
 // The common parts of node:crypto. Go's standard library does all cryptography; see runtime/compute.
 import { Transform } from "node:stream";
-import { notSupported } from "windrow:sandbox";
-import { encoded, toBuffer } from "../bytes.js";
+import { nodeConstants, notSupported } from "windrow:sandbox";
+import { encoded, piecesOf, toBuffer } from "../bytes.js";
 import { withCallback, withOptionalCallback } from "../callable.js";
 import { Cipher } from "../crypto/cipher.js";
 import {
@@ -15,14 +15,7 @@ import {
 } from "../crypto/keys.js";
 
 const HASHES = ["md5", "sha1", "sha224", "sha256", "sha384", "sha512", "sha3-256", "sha3-384", "sha3-512"];
-const PIECE = 1 << 20; // bytes that one call hashes
-const constants = {
-  RSA_PKCS1_PADDING: 1,
-  RSA_PKCS1_PSS_PADDING: 6,
-  RSA_PSS_SALTLEN_DIGEST: -1,
-  RSA_PSS_SALTLEN_MAX_SIGN: -2,
-  RSA_PSS_SALTLEN_AUTO: -2,
-};
+const { constants } = nodeConstants.crypto;
 
 function hashName(algorithm) {
   const name = algorithm.toLowerCase().replace(/^rsa-/, "").replace(/^sha-/, "sha");
@@ -49,10 +42,7 @@ class Hash extends Digester {
     this.#hash = hashName(algorithm);
   }
   update(data, encoding) {
-    const bytes = toBuffer(data, encoding);
-    for (let at = 0; at < bytes.length; at += PIECE) {
-      this.#state = compute("hashUpdate", { hash: this.#hash }, this.#state, bytes.subarray(at, at + PIECE));
-    }
+    for (const piece of piecesOf(toBuffer(data, encoding))) this.#state = this.#compute("hashUpdate", piece);
     return this;
   }
   copy() {
@@ -61,7 +51,16 @@ class Hash extends Digester {
     return copy;
   }
   digest(encoding) {
-    return encoded(compute("hashDigest", { hash: this.#hash }, this.#state), encoding);
+    const digest = this.#compute("hashDigest");
+    this.#state = undefined;
+    return encoded(digest, encoding);
+  }
+  _flush(done) {
+    done(null, this.copy().digest()); // digest still works after a pipeline
+  }
+  #compute(name, ...inputs) {
+    if (this.#state === undefined) throw new Error("Digest already called");
+    return compute(name, { hash: this.#hash }, this.#state, ...inputs);
   }
 }
 
@@ -92,6 +91,8 @@ function signatureOptions(
   { padding = constants.RSA_PKCS1_PADDING, saltLength = constants.RSA_PSS_SALTLEN_AUTO, dsaEncoding },
 ) {
   const hash = hashName(algorithm ?? "sha256");
+  if (![undefined, "der", "ieee-p1363"].includes(dsaEncoding))
+    throw new TypeError(`the dsaEncoding ${dsaEncoding} is not valid`);
   if (padding === constants.RSA_PKCS1_PADDING) return { hash, format: dsaEncoding };
   if (padding !== constants.RSA_PKCS1_PSS_PADDING || saltLength === 0)
     throw notSupported("this padding of a signature");
@@ -115,6 +116,8 @@ generateKeyPair[Symbol.for("nodejs.util.promisify.custom")] = async (...args) =>
 
 function randomFillSync(target, offset = 0, size) {
   const unit = target.BYTES_PER_ELEMENT ?? 1;
+  if (!(offset >= 0 && (offset + (size ?? 0)) * unit <= target.byteLength))
+    throw new RangeError("the offset or the size is out of range");
   const bytes = toBuffer(target).subarray(offset * unit, size === undefined ? undefined : (offset + size) * unit);
   for (let at = 0; at < bytes.length; at += 65536) crypto.getRandomValues(bytes.subarray(at, at + 65536));
   return target;

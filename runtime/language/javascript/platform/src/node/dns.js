@@ -31,4 +31,4 @@ class Resolver {
   resolve6 = withCallback((host) => addresses(host, 6));
 }
 
-export default { ...new Resolver(), Resolver, lookup, NODATA: "ENODATA", NOTFOUND: "ENOTFOUND" };
+export default { ...new Resolver(), Resolver, lookup };

@@ -32,8 +32,17 @@ class Socket extends Duplex {
   #idleTimer;
   #lingerTimer;
 
-  constructor({ allowHalfOpen = false, signal } = {}) {
+  constructor({ allowHalfOpen = false, signal, onread } = {}) {
     super({ allowHalfOpen, signal });
+    if (onread) this.on("data", (bytes) => this.#readInto(onread, bytes));
+  }
+
+  /** Passes bytes on in the caller's own buffer. */
+  #readInto({ buffer, callback }, bytes) {
+    const target = typeof buffer === "function" ? buffer() : buffer;
+    const size = bytes.copy(target);
+    if (callback(size, target) === false) this.pause();
+    if (size < bytes.length) this.unshift(bytes.subarray(size));
   }
 
   get pending() {
@@ -47,9 +56,9 @@ class Socket extends Duplex {
   }
 
   connect(...args) {
-    const [{ host, port, path, localAddress, onread, timeout }, callback] = normalizeArgs(args);
+    const [{ host, port, path, localAddress, timeout }, callback] = normalizeArgs(args);
     if (path || Number.isNaN(Number(port))) throw notSupported("a socket without a TCP port");
-    if (localAddress || onread) throw notSupported("a socket with localAddress or onread");
+    if (localAddress) throw notSupported("a socket with localAddress");
     if (this.#stream) throw notSupported("connecting a socket twice");
     if (callback) this.once("connect", callback);
     if (timeout) this.setTimeout(timeout);

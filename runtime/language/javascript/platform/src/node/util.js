@@ -10,6 +10,7 @@ const custom = Symbol.for("nodejs.util.promisify.custom");
 
 function promisify(original) {
   if (original === setTimeout) return require("node:timers/promises").setTimeout;
+  if (original === setImmediate) return require("node:timers/promises").setImmediate;
   return original?.[custom] ?? util.promisify(original);
 }
 promisify.custom = custom;
@@ -26,4 +27,5 @@ export default {
   promisify,
   stripVTControlCharacters,
   toUSVString,
+  types: { ...util.types, isPromise: (value) => value instanceof Promise },
 };

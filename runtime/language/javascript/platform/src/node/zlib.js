@@ -1,26 +1,11 @@
 // gzip and deflate with pako, a port of zlib. Its state is in the task's memory, so a stream survives a durable wait.
 import { Deflate, Inflate } from "pako";
 import { Transform } from "node:stream";
-import { notSupported } from "windrow:sandbox";
+import { addPlaceholders, compute, decode, nodeConstants, notSupported } from "windrow:sandbox";
 import { withCallback } from "../callable.js";
-import { toBuffer } from "../bytes.js";
+import { piecesOf, toBuffer } from "../bytes.js";
 
-const constants = {
-  Z_NO_FLUSH: 0,
-  Z_PARTIAL_FLUSH: 1,
-  Z_SYNC_FLUSH: 2,
-  Z_FULL_FLUSH: 3,
-  Z_FINISH: 4,
-  Z_NO_COMPRESSION: 0,
-  Z_BEST_SPEED: 1,
-  Z_BEST_COMPRESSION: 9,
-  Z_DEFAULT_COMPRESSION: -1,
-  Z_DEFAULT_STRATEGY: 0,
-  Z_FILTERED: 1,
-  Z_HUFFMAN_ONLY: 2,
-  Z_RLE: 3,
-  Z_FIXED: 4,
-};
+const constants = { ...nodeConstants.zlib.constants, Z_MAX_CHUNK: Infinity }; // which JSON cannot record
 const ERRORS = { 2: "Z_NEED_DICT", "-3": "Z_DATA_ERROR", "-5": "Z_BUF_ERROR" };
 const EMPTY = new Uint8Array(0);
 
@@ -72,10 +57,16 @@ function createStream(format, options = {}) {
     transform: (bytes, _, done) => push(bytes, options.flush ?? usualFlush, done),
     flush: (done) => push(EMPTY, options.finishFlush ?? constants.Z_FINISH, done),
   });
+  addPlaceholders(stream, `node:zlib.${format}`, ["close", "flush", "params", "reset"]);
   return stream;
 }
 
-const zlib = { constants, ...constants };
+function crc32(data, checksum = 0) {
+  for (const piece of piecesOf(toBuffer(data))) checksum = Number(decode(compute("crc32", { checksum }, piece)));
+  return checksum;
+}
+
+const zlib = { constants, ...constants, crc32 };
 for (const format of Object.keys(formats)) {
   const name = format[0].toLowerCase() + format.slice(1);
   zlib[`${name}Sync`] = (data, options) => convert(format, data, options);

@@ -1,4 +1,4 @@
-// The fetch of Node.js, which is undici's. ../dispatcher.js carries its requests.
+// The fetch of Node.js, which is undici's. dispatcher.js carries its requests.
 import "node:stream/web";
 import { running } from "windrow:sandbox";
 import { fetch as send } from "undici/lib/web/fetch/index.js";

@@ -1,4 +1,5 @@
 // Intl, and the methods of the built-in types that depend on a locale.
+import { addPlaceholders } from "windrow:sandbox";
 import { callable } from "../callable.js";
 import { Collator } from "../intl/collator.js";
 import { DateTimeFormat, hasDate, hasTime, NUMERIC_DATE, NUMERIC_TIME } from "../intl/dates.js";
@@ -10,6 +11,11 @@ const Intl = {
   DateTimeFormat: callable(DateTimeFormat),
   NumberFormat: callable(NumberFormat),
 };
+
+for (const [name, type] of Object.entries(Intl)) {
+  addPlaceholders(type, `Intl.${name}`, ["supportedLocalesOf"]);
+  addPlaceholders(type.prototype, `Intl.${name}`, ["formatRange", "formatRangeToParts", "resolvedOptions"]);
+}
 
 // If these were undefined, libraries would fall back to English without saying so.
 for (const name of [
@@ -28,9 +34,10 @@ for (const name of [
 }
 
 const dateMethod =
-  (isComplete, defaults) =>
+  (isComplete, defaults, invalidOption) =>
   (date, locales, options = {}) => {
     if (Number.isNaN(date.getTime())) return "Invalid Date";
+    if (invalidOption && options[invalidOption]) throw new TypeError(`Invalid option : ${invalidOption}`);
     return new DateTimeFormat(locales, isComplete(options) ? options : { ...options, ...defaults }).format(date);
   };
 
@@ -52,8 +59,8 @@ const caseMethod = (name) => (text, locales) => {
 const methods = {
   Date: {
     toLocaleString: dateMethod((options) => hasDate(options) || hasTime(options), { ...NUMERIC_DATE, ...NUMERIC_TIME }),
-    toLocaleDateString: dateMethod(hasDate, NUMERIC_DATE),
-    toLocaleTimeString: dateMethod(hasTime, NUMERIC_TIME),
+    toLocaleDateString: dateMethod(hasDate, NUMERIC_DATE, "timeStyle"),
+    toLocaleTimeString: dateMethod(hasTime, NUMERIC_TIME, "dateStyle"),
   },
   Number: { toLocaleString: formatNumber },
   BigInt: { toLocaleString: formatNumber },

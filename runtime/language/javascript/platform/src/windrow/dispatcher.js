@@ -1,4 +1,4 @@
-// Carries the requests of undici's fetch over HTTP/1.1. Its own transport needs WebAssembly.
+// Carries the requests of fetch and node:http over HTTP/1.1. undici's own transport needs WebAssembly.
 // Each request has its own socket, because the worker pools the real connections.
 import { HTTPParser } from "http-parser-js";
 import net from "node:net";
@@ -23,7 +23,10 @@ function startQueued() {
   }
 }
 
-/** One request with its response. It calls either onComplete or onError of its handler, once. */
+/**
+ * One request with its response. It calls either onComplete or onError of its handler, once. Both are undici's, and
+ * node:http adds request.host, request.socketOptions and handler.onSocket.
+ */
 class Exchange {
   #request;
   #handler;
@@ -39,9 +42,14 @@ class Exchange {
   start() {
     const { protocol, hostname, port, host } = new URL(this.#request.origin);
     const [transport, usualPort] = protocol === "https:" ? [tls, 443] : [net, 80];
-    this.#socket = transport.connect({ host: hostname.replace(/^\[|\]$/g, ""), port: port || usualPort });
+    this.#socket = transport.connect({
+      ...this.#request.socketOptions,
+      host: hostname.replace(/^\[|\]$/g, ""),
+      port: port || usualPort,
+    });
     this.#receive();
-    this.#send(host).catch((error) => this.end(error));
+    this.#handler.onSocket?.(this.#socket);
+    this.#send(this.#request.host ?? host).catch((error) => this.end(error));
   }
 
   /** Lets the response collect in memory, so that it ends even if nobody reads it. It returns true the first time. */
@@ -54,6 +62,7 @@ class Exchange {
 
   end(error) {
     if (!running.delete(this) && !queued.delete(this)) return;
+    if (!error) this.#socket.removeAllListeners("data"); // to node-fetch, a listener means that the body was cut off
     this.#socket?.destroy();
     this.#release();
     if (error) this.#handler.onError(error);
@@ -71,13 +80,12 @@ class Exchange {
     const isChunked = body && Number.isNaN(left);
     if (isChunked) headers.set("transfer-encoding", "chunked").delete("content-length");
     else if (left >= 0) headers.set("content-length", left);
-    if (headers.get("accept-encoding") === "br, gzip, deflate") headers.set("accept-encoding", "gzip, deflate");
+    if (/\b(br|zstd)\b/.test(headers.get("accept-encoding"))) headers.set("accept-encoding", "gzip, deflate"); // all that we have
     headers.set("host", host);
 
     const write = (data) => new Promise((resolve) => this.#socket.write(data, "latin1", resolve));
-    await write(
-      `${method} ${path} HTTP/1.1\r\n${[...headers].map(([name, value]) => `${name}: ${value}\r\n`).join("")}\r\n`,
-    );
+    const lines = [...headers].flatMap(([name, values]) => [values].flat().map((value) => `${name}: ${value}\r\n`));
+    await write(`${method} ${path} HTTP/1.1\r\n${lines.join("")}\r\n`);
     for await (const chunk of body ?? []) {
       const bytes = chunk instanceof Uint8Array ? chunk : Buffer.from(chunk);
       left -= bytes.length;
@@ -127,4 +135,4 @@ function dispatch(request, handler) {
   startQueued();
 }
 
-export const getGlobalDispatcher = () => ({ dispatch });
+export default { dispatch };
