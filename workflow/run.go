@@ -15,6 +15,9 @@ import (
 //	Ended(a, Failure)  a has ended, which adds b to the ready set
 //	Next()             b has ended as UpstreamFailed, caused by a
 //
+// A place identifies a task within its run. The low bits are the task's ordinal
+// in the graph. The high bits count how often its node was cleared to run again.
+//
 // Invariant: until the run is cancelled, every node that has an action is in the
 // ready set. The set can also hold nodes that turn out to have none.
 //
@@ -77,7 +80,7 @@ func NewRun(g *Graph) *Run {
 		p := &r.nodes[i]
 		p.cause = NoNode
 		p.counts.Total = g.nodes[i].ups.n
-		ignoresUpstream := g.prompt && g.nodes[i].rule == Always
+		ignoresUpstream := g.prompt && g.nodes[i].rule == Always // see Builder.Prompt
 		if p.counts.Total == 0 || ignoresUpstream {
 			r.enqueue(uint32(i))
 		}
@@ -89,7 +92,7 @@ func NewRun(g *Graph) *Run {
 func (r *Run) Graph() *Graph { return r.g }
 
 // Pending reports whether the run has steps left. The ready set alone does not
-// tell: a node stays in it when it is marked, but not after a restart.
+// tell: a node that a user has ended with Mark stays in it, but not after a restart.
 func (r *Run) Pending() bool {
 	isCancelling := r.cancelled && r.cancelCursor < uint32(len(r.nodes))
 	return slices.ContainsFunc(r.ready, r.hasAction) || isCancelling
@@ -283,7 +286,7 @@ func (r *Run) end(n uint32, state queue.State, cause uint32) Action {
 			r.enqueue(d)
 		}
 	}
-	for _, d := range r.g.guarded[n] {
+	for _, d := range r.g.guarded[n] { // the nodes that require n as a setup
 		r.markWaiting(d)
 	}
 	if r.g.nodes[n].rule < RunSucceeded { // not a callback of the whole run

@@ -86,7 +86,7 @@ func (l *lister) search(ctx context.Context) error {
 			if v.Workflow != "" {
 				plans[v.ID] = v.GraphID
 			}
-			return false
+			return false // select none, so that the limit is never reached and all runs are visited
 		})
 		return nil
 	}, ranges...)
@@ -241,6 +241,7 @@ func (s *merger) tasksOf(run queue.ID) (ids []queue.ID, err error) {
 	}
 	for ordinal := range g.Tasks() {
 		node, _ := g.At(ordinal)
+		// A task's id is the run's id plus its place plus one.
 		p := s.r.argumentsInGraph(g, run.Plus(ordinal+1))
 		if p.Redact == nil && !slices.ContainsFunc([][]byte{p.Args, p.Kwargs, p.Input, p.Argv, p.Labels}, s.prefilter.words.allIn) {
 			continue

@@ -12,6 +12,7 @@ const NoLeaf = ^uint32(0)
 
 // Compile calls emit for each node of a canvas, in the order of the graph. It
 // stops at the first error of emit. Its own errors are of type *Error.
+// leaf is the Tree.Leaf that identifies the node's call, or NoLeaf for a join.
 //
 // For example, chain(a, group(b, c), d) becomes five nodes. The join has no
 // task. Its value is the list of the results of b and c.
@@ -264,7 +265,7 @@ func (c *compiler) chain(t *Tree, name string, e *entry) (subgraph, error) {
 }
 
 // parallel adds canvases that run in parallel, and a join that lists their
-// values.
+// values. step is the name of their list in the path of an error.
 func (c *compiler) parallel(of []Tree, name, step string, e *entry) (subgraph, error) {
 	n := &workflow.Node{Name: name, Kind: workflow.Join, From: workflow.NoNode, Callback: e.callback}
 	if len(of) == 0 { // the join itself waits for the previous part, and its value is an empty list

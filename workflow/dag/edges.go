@@ -154,6 +154,7 @@ func (s *sorter) tooManyEdges(dep dependency) error {
 }
 
 // dependencies resolves the names in After and Refs of all nodes and groups.
+// Refs lists the nodes that a node's expressions use.
 func (s *sorter) dependencies() ([]dependency, error) {
 	var list []dependency
 	// add appends a dependency on each name. location says where errors are reported.

@@ -16,6 +16,7 @@ const (
 )
 
 // Writer writes a snapshot: the size of a memory, the globals, and the runs of 8-byte words that differ from the image.
+// The image is the state of a freshly initialized instance.
 // Equal instances give equal bytes, whichever unchanged pages the Writer has seen.
 //
 // All numbers are unsigned varints. A run starts with its distance from the end of the previous run. If the words at the
@@ -120,7 +121,8 @@ func (w *Writer) Finish() (snapshot []byte) {
 	return snapshot
 }
 
-// Restore applies a snapshot to an instance that equals its image. prepare sets the globals, and returns the memory with the given size.
+// Restore applies a snapshot to an instance that equals its image. If the snapshot has a base, restore that first.
+// prepare sets the globals, and returns the memory with the given size.
 func Restore(snapshot []byte, prepare func(memorySize uint64, globals []uint64) ([]byte, error)) error {
 	var in snapshotReader
 	size, globals := in.open(snapshot)

@@ -17,6 +17,7 @@ import (
 type Attempt interface {
 	// Announce stores in the task's record where the markers are, and how many commits there have been since the last wait.
 	// It returns the id of their series. It fails unless the cluster has this attempt as the current one.
+	// The count is approximate: an attempt announces its first commit just before making it, and does not announce later ones.
 	Announce(location []byte, commits uint32) (series []byte, err error)
 	// MarkerKey returns the key for a new series. Attempts get the same key only if one can continue from the other's markers.
 	MarkerKey() recordkey.Key
@@ -87,7 +88,9 @@ func (m *CommitMarkers) announce(commits uint32) (err error) {
 	return err
 }
 
-// commit commits the transaction with the driver's request, if there is one. After a success, the driver receives the answer.
+// commit inserts a marker and commits the transaction. request is the driver's COMMIT, and answer is the predicted reply to it.
+// If wrap has opened the transaction, request is nil and answer is the reply to the wrapped statements.
+// The driver receives the answer only after a successful commit.
 func (m *CommitMarkers) commit(s *Session, request, answer []byte) error {
 	pg := s.Postgres
 	marker, err := m.insert(s, answer)

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// Hold keeps the bytes that a guest sends if its connection has the option exactly_once. Release must follow.
+// Hold keeps the bytes that a guest sends if its connection has the option exactly_once.
+// If it returns true, the caller must call Release instead of sending them.
 func (*CommitMarkers) Hold(s *Session, p []byte) bool {
 	pg := s.Postgres
 	loggingIn := pg != nil && pg.status == 0 && len(pg.Startup) > 0
@@ -165,6 +166,7 @@ func (t *traffic) chooseStrategy(effects []effect, pipelined bool) (how strategy
 	case has(commits) && t.status == txActive:
 		return commit, ""
 	case t.status != txIdle, controlsTransaction, has(discards) && isSingle:
+		// This includes "INSERT …; BEGIN": PostgreSQL makes the earlier statements part of the new transaction.
 		return forward, ""
 	case has(copiesIn), pipelined:
 		return refuse, "COPY FROM STDIN and pipelines need a transaction: start one first"

@@ -13,10 +13,10 @@ import (
 // on a new stream. For example:
 //
 //	SET time_zone = '+00:00'   is repeated after a wait
-//	SET @started = NOW()       would have another value, so the connection is lost at a wait
+//	SET @n = 1                 sets a user variable, which is never restored, so the connection is lost at a wait
 //	SELECT GET_LOCK('a', 10)   makes a wait fail until the lock is released
 type mysql struct {
-	Login []byte `json:"login"` // the driver's packets, which the host accepts again
+	Login []byte `json:"login"` // the driver's packets, which are replayed to log in on a new stream
 	// Setup has the commands that have changed the session, each once.
 	Setup    [][]byte `json:"setup,omitempty"`
 	InsertID string   `json:"insert_id,omitempty"` // LAST_INSERT_ID(), unless it is 0
@@ -127,6 +127,7 @@ func (m *mysql) addSetup(packet []byte) {
 // mysqlLockCall captures the verb and the first argument of GET_LOCK, RELEASE_LOCK and RELEASE_ALL_LOCKS.
 var mysqlLockCall = regexp.MustCompile(`(get|release|release_all)_locks?\s*\(\s*([^,)\s]*)`)
 
+// trackNamedLocks updates locks from the SQL alone. It cuts a name at its first space or comma, and does not count repeated GET_LOCK calls.
 func (m *mysql) trackNamedLocks(sql string) {
 	for _, call := range mysqlLockCall.FindAllStringSubmatch(sql, -1) {
 		verb, name := call[1], call[2]
@@ -172,8 +173,9 @@ func containsAny(s string, parts ...string) bool {
 }
 
 var (
-	mysqlInsertID  = regexp.MustCompile(`<id>0?(\d*)<`)
-	mysqlLooksBack = regexp.MustCompile(`(?i)\b(row_count|found_rows)\s*\(`) // at the previous statement, which a new session lacks
+	mysqlInsertID = regexp.MustCompile(`<id>0?(\d*)<`)
+	// mysqlLooksBack matches SQL that asks about the previous statement. A new session has none, so Session.Reopen returns ErrLost.
+	mysqlLooksBack = regexp.MustCompile(`(?i)\b(row_count|found_rows)\s*\(`)
 )
 
 // save prepares the session for a wait, during which its connection is closed. Closing would silently

@@ -14,7 +14,7 @@ import (
 // postgres tracks a session with PostgreSQL by watching the messages in both directions. Its exported fields are stored
 // at a wait, and are enough to rebuild the session on a new stream.
 type postgres struct {
-	// Startup is the driver's StartupMessage, which the host accepts again. It is nil until the driver has sent it,
+	// Startup is the driver's StartupMessage, which is replayed to log in on a new stream. It is nil until the driver has sent it,
 	// and empty if the login cannot be repeated.
 	Startup []byte `json:"startup"`
 	// Setup holds the statements that restore the session.
@@ -42,7 +42,7 @@ type traffic struct {
 	out, in          splitter
 	status           byte   // of the transaction, at the last ReadyForQuery; 0 before the first
 	unanswered       int    // number of ReadyForQuery messages that are still to come
-	markerTable      string // see abi.ExactlyOnceParameter
+	markerTable      string // the connection's name, a space and the table of commit markers; empty without exactly_once
 	extended         bool   // the last statement was a prepared one
 	backslashEscapes bool   // standard_conforming_strings is off
 	held             []byte // see CommitMarkers.Hold
@@ -86,6 +86,7 @@ func measureSent(header []byte) (bodySize int, keep bool) {
 	return messageSize(header) - headerSize, header[0] != msgCopyData
 }
 
+// measureReceived keeps only the bodies that trackReceived reads. Other messages still reach it, as a header without a body.
 func measureReceived(header []byte) (bodySize int, keep bool) {
 	kind := header[0]
 	return messageSize(header) - headerSize, kind == msgReadyForQuery || kind == msgParameterStatus || kind == msgErrorResponse

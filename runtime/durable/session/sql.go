@@ -20,6 +20,7 @@ const (
 )
 
 // statement describes what a statement may do to the transaction and the session, judging by its words.
+// It can miss a change, such as SELECT INTO TEMP. A wait still finds that table, because it always asks the server.
 type statement struct {
 	effect         effect
 	changesSession bool     // as in SET or LISTEN
@@ -165,7 +166,7 @@ func classify(words []string) (s statement) {
 	return s
 }
 
-// settingNames returns the words that look like app.tenant.
+// settingNames returns the words that look like app.tenant. Comparing the first byte with '_' rules out numbers such as 1.5.
 func settingNames(words []string) (names []string) {
 	for _, w := range words {
 		w = strings.Trim(w, `'"`)

@@ -8,21 +8,21 @@ import (
 	"github.com/windrow-dev/windrow/runtime/wasm"
 )
 
-// function is a listed function. Its steps do the same as its code, but only locals carry values from one to the next.
-// So a jump can lead to each of them.
+// function is a Wasm function that can be on the stack during a wait, according to its runtime's waits.txt.
+// Its steps do the same as its code, but only locals carry values from one to the next. So a jump can lead to each of them.
 type function struct {
 	wasm.FuncType
 	m                *program
-	index, twinIndex uint32
-	number           int
+	index, twinIndex uint32 // in the module; the twin is the copy that resumes a saved frame
+	number           int    // identifies the function in a saved frame
 	locals           []byte // types of the parameters, of its own locals and of added ones
 	code             []instruction
 	steps            []*step
 	sites            []*step     // the calls in which it can wait
-	slots            map[int]int // of the locals that a site needs
+	slots            map[int]int // position in a saved frame, for each local that a site needs
 }
 
-// instruction adds the steps for an instruction, and returns what function.original needs to know about it.
+// instruction holds an instruction of the original code, with the details that function.original needs to add its checks.
 type instruction struct {
 	op  wasm.Opcode
 	raw []byte
@@ -138,6 +138,7 @@ func (f *flattener) compute(in *wasm.Instruction, operands int, results ...byte)
 	return s
 }
 
+// instruction adds the steps for an instruction, and returns what function.original needs to know about it.
 func (f *flattener) instruction(in *wasm.Instruction) instruction {
 	op := in.Op
 	out := instruction{op: op, raw: in.Raw}

@@ -7,6 +7,7 @@ import (
 )
 
 // twin returns a function that continues a frame after the call at which it was saved.
+// The call is not repeated: the host resumes the innermost frame first, and passes each result outward in ResultSlot.
 //
 // Wasm can only enter a loop at its start. So the twin reaches a site in stages: the body jumps to the outermost loop around
 // the site, that loop jumps to the next one, and the innermost jumps to the site.
@@ -59,6 +60,7 @@ func cutRegion(head *step, steps []*step) (r *region, rest []*step) {
 }
 
 // addEntry makes s, a site or a loop, the way to a number of consecutive sites.
+// The label loading comes before the code that loads its locals, and loaded comes after that code.
 func (r *region) addEntry(s *step, sites, lastSite int) {
 	r.ends = append(r.ends, label{loading, s}, label{loaded, s})
 	for range sites {

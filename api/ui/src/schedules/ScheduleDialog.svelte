@@ -26,7 +26,7 @@
   /** @type {Target[]} */
   let targets = $state.raw([]);
   let targetId = $state('');
-  let texts = $state(textsOf()); // the fields that say when it is due
+  let texts = $state(textsOf()); // the timing fields; also carries stored options such as the queue
   let form = $state();
   /** @type {Target['schema']} */
   let schema = $state.raw();
@@ -121,7 +121,7 @@
   /** readInput throws if the form is not valid. */
   function readInput() {
     input = form?.value();
-    isInputEdited = input !== initial;
+    isInputEdited = input !== initial; // an unedited form returns the same object
   }
 
   function readInputIfValid() {

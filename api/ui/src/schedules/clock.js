@@ -16,7 +16,7 @@ const WHAT = ['task', 'input', 'args', 'kwargs', 'canvas', 'workflow', 'params']
 
 /**
  * textsOf returns the form's fields for a definition: {kind, cron, every, timezone,
- * overlap, original}. original is the part of the definition that says when it runs.
+ * overlap, original}. original is the definition without its call, so it includes options such as the queue.
  */
 export function textsOf(definition = {}) {
   const d = typeof definition === 'string' ? { cron: definition } : definition;

@@ -46,7 +46,7 @@ var airflowState = []string{"logs", "airflow.db", "airflow.cfg", "airflow_settin
 //
 //	shop/dags_prod/sales.py  becomes dags/sales.py
 //	shop/plugins/hooks.py    becomes plugins/hooks.py
-//	shop/common/db.py        becomes common/db.py, if shop is a project and uploaded code imports common
+//	shop/common/db.py        becomes common/db.py, if shop is a project (see isProjectFolder) and uploaded code imports common
 //	shop/airflow.cfg         is left out
 type dagProject struct {
 	dags     string            // path of the DAG folder
@@ -93,6 +93,7 @@ func newDAGProject(dags string) *dagProject {
 }
 
 // removeSetup keeps the files that describe the installation out of the upload, unless the user includes them. They contain its credentials.
+// Including cannot bring back the airflowState beside a DAG folder, because add has already left it out.
 func (p *dagProject) removeSetup(setup *airflowSetup) {
 	include := fileset.NewPatterns(p.settings.Tool.Windrow.Include)
 	maps.DeleteFunc(p.files, func(name, file string) bool {
@@ -135,7 +136,7 @@ func findDAGFolder(files map[string]string) string {
 	return ""
 }
 
-// add adds those files that are in the home.
+// add adds those files that are in the home, except the airflowState beside the DAG folder.
 func (p *dagProject) add(files map[string]string) {
 	for _, file := range files {
 		if name, ok := fileset.Below(p.dags, file); ok {

@@ -16,7 +16,7 @@ import (
 type Selection struct{ Include, Exclude Patterns }
 
 // Patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
-// within a name, ** matches any folders, and a folder matches with all its files.
+// within a name, ** matches any folders, and a folder matches with all its files. Negation with ! and classes such as [a-z] are not supported.
 type Patterns struct {
 	list []string
 	all  *regexp.Regexp
@@ -106,7 +106,7 @@ func countsAsEmpty(dir string) bool {
 // hiddenOrLog matches names such as .gitkeep, app.log and app.log.1.
 var hiddenOrLog = regexp.MustCompile(`^\.|\.log(\.|$)`)
 
-// isForTools reports whether a folder is hidden or has installed packages. Only patterns that name it apply there.
+// isForTools reports whether a folder is hidden or has installed packages. addGenerated enters it only if an Include pattern names it.
 func isForTools(dir string) bool {
 	return strings.HasPrefix(filepath.Base(dir), ".") || filepath.Base(dir) == "node_modules" || Exists(dir, "pyvenv.cfg")
 }

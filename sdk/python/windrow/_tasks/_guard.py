@@ -151,6 +151,7 @@ def equal(a: Any, b: Any, negated: bool) -> Any:
 
 def tested(value: Any) -> Any:
     """Returns the operand of ``if``, ``while``, ``assert``, ``and``, ``or`` or ``not``."""
+    # f"{day}.csv" is always true, but f"{day}" may turn out to be empty.
     return reject_template(value, "a condition") if _values.can_be_empty(value) else value
 
 
@@ -305,8 +306,10 @@ def _guarded_python_function(function: Any) -> Any:
         return dispatch
     if function.__qualname__ == "_Workflows.branch":  # Python evaluates its arguments next
         builder = _steps.building()
+        # check_sides uses this count to find the steps that those arguments add.
         builder.branches.append(len(builder.steps))
     is_sdk = (function.__module__ or "").startswith("windrow.")
+    # A library's decorator may wrap user code, which can accept placeholders. This exempts wrapped library code too.
     if is_sdk or hasattr(function, "__wrapped__"):
         return function
     return _checking_arguments(function)

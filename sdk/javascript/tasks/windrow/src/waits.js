@@ -26,6 +26,7 @@ class Pending extends Promise {
     this.use(1);
     this.onUse?.();
     const next = super.then(resolved, rejected);
+    // If waitFor("paid").then(f) loses a race, the wait itself must lose too. source leads back to it.
     return this.ofSignal ? Object.assign(next, { ofSignal: true, source: this }) : next;
   }
 
@@ -139,6 +140,7 @@ export class Waits {
         type: "invalid_wait",
       });
     }
+    // at is the deadline. since is the number of WAITs before the promise was last awaited.
     const wait = { run, signal, finish, owners, at: this.#now() + after, since: this.count, place: new Error().stack };
     wait.promise = new Pending((resolve, reject) => Object.assign(wait, { resolve, reject }));
     wait.promise.ofSignal = signal !== undefined;
@@ -181,11 +183,13 @@ export class Waits {
     for (const wait of this.#pending) if (wait.promise.isLost) this.#setAside(wait);
     const waits = [...this.#pending],
       ready = waits.filter((wait) => ended(wait.run));
+    // #cause holds only one wait, so end them one at a time if there are owners to pass on.
     for (const wait of ready.some((one) => one.owners.size) ? [ready[0]] : ready) this.#end(wait);
     if (ready.length || !waits.length) return ready.length > 0;
     const first = waits.reduce((a, b) => (b.at < a.at ? b : a)),
       timer = untilTimer(this.#attempt.limit),
       left = first.at - this.#now();
+    // wasAsked means that a WAIT has covered it. Timing out before that could miss a signal or result that has arrived.
     if (first.wasAsked && left <= Math.min(0, timer)) this.#end(first);
     else if (timer <= 0 && timer < left) return false;
     else if (this.#attempt.host.requests?.areRunning()) return this.#finishRequests(waits, untilTimer());
@@ -219,6 +223,7 @@ export class Waits {
   #waitForAll(waits, after) {
     let runs = waits.flatMap((wait) => wait.run ?? []);
     if (runs.length > MAX_RUNS) {
+      // Ask about the runs that have gone longest without an update.
       runs = runs.sort((a, b) => a.knownAt - b.knownAt).slice(0, MAX_RUNS);
       after = Math.min(after, TURN);
     }
