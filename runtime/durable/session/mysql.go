@@ -128,6 +128,7 @@ func (m *mysql) addSetup(packet []byte) {
 var mysqlLockCall = regexp.MustCompile(`(get|release|release_all)_locks?\s*\(\s*([^,)\s]*)`)
 
 // trackNamedLocks updates locks from the SQL alone. It cuts a name at its first space or comma, and does not count repeated GET_LOCK calls.
+// checkHiddenLocks finds what it misses.
 func (m *mysql) trackNamedLocks(sql string) {
 	for _, call := range mysqlLockCall.FindAllStringSubmatch(sql, -1) {
 		verb, name := call[1], call[2]

@@ -18,7 +18,7 @@ type Selection struct{ Include, Exclude Patterns }
 // Patterns matches the names of files like the lines of .gitignore: a pattern without a slash matches in all folders, * and ? match
 // within a name, ** matches any folders, and a folder matches with all its files. Negation with ! and classes such as [a-z] are not supported.
 type Patterns struct {
-	list []string
+	list []string // relative to the root, without a leading / or ./
 	all  *regexp.Regexp
 }
 
@@ -35,14 +35,15 @@ func NewPatterns(list []string) Patterns {
 		`\*`, `[^/]*`,
 		`\?`, `[^/]`,
 	)
+	list = slices.Clone(list)
 	parts := make([]string, len(list))
 	for i, p := range list {
 		p = strings.TrimSuffix(p, "/")
 		if !strings.Contains(p, "/") {
 			p = "**/" + p
 		}
-		p = strings.TrimPrefix(path.Clean(p), "/")
-		parts[i] = wildcards.Replace(regexp.QuoteMeta(p))
+		list[i] = strings.TrimPrefix(path.Clean(p), "/")
+		parts[i] = wildcards.Replace(regexp.QuoteMeta(list[i]))
 	}
 	return Patterns{list: list, all: regexp.MustCompile(`^(?:` + strings.Join(parts, "|") + `)(?:/|$)`)}
 }

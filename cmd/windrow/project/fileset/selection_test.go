@@ -13,3 +13,11 @@ func TestPatterns(t *testing.T) {
 		}
 	}
 }
+
+func TestPatterns_leadIntoHiddenFolders(t *testing.T) {
+	for _, pattern := range []string{".cache", ".cache/a.csv", "/.cache/a.csv", "./.cache/*.csv"} {
+		if p := NewPatterns([]string{pattern}); !p.leadsInto(".cache") || p.leadsInto(".git") {
+			t.Errorf("%s should lead into .cache, and nowhere else", pattern)
+		}
+	}
+}
