@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,8 @@ import (
 	"github.com/windrow-dev/windrow/cluster/state"
 	"github.com/windrow-dev/windrow/queue"
 	"github.com/windrow-dev/windrow/queue/workerproto"
+	"github.com/windrow-dev/windrow/runtime/host"
+	"github.com/windrow-dev/windrow/runtime/worker"
 )
 
 // chance is a random source for several goroutines.
@@ -155,6 +158,43 @@ func (c *faultyConn) through(ctx context.Context, do func() error) error {
 	return c.w.pass(ctx)
 }
 
+// forgetfulHost loses its code again and again, and then starts nothing for up to two seconds. It never reports the end
+// of a cold start, so that recalls also reach attempts that are about to begin.
+type forgetfulHost struct {
+	*sandboxes
+	dice    *chance
+	version atomic.Uint64
+}
+
+func (h *forgetfulHost) Submit(a *host.Attempt, done func(host.Result)) {
+	if h.dice.below(10) == 0 && h.cold.CompareAndSwap(false, true) {
+		h.version.Add(1)
+		time.AfterFunc(time.Duration(h.dice.below(2000))*time.Millisecond, h.compiled)
+	}
+	if h.cold.Load() {
+		a.OnCold(rigCode, true)
+	}
+	h.sandboxes.Submit(a, done)
+}
+
+func (h *forgetfulHost) compiled() {
+	h.cold.Store(false)
+	h.version.Add(1)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.feed()
+}
+
+func (h *forgetfulHost) Warm() (names []host.CodeName, version uint64) {
+	version = h.version.Load() + 1
+	if h.cold.Load() {
+		return nil, version
+	}
+	return []host.CodeName{rigCode}, version
+}
+
+func (*forgetfulHost) Prepare(context.Context, host.Module) error { return nil }
+
 // witness observes all entries and all starts of attempts.
 type witness struct {
 	mu      sync.Mutex
@@ -211,7 +251,7 @@ func (w *witness) stopped(id queue.ID) {
 }
 
 // TestLeader_survivesRandomFaults causes all kinds of failures of three workers, of their connections
-// and of the leader. It checks that all guarantees hold.
+// and of the leader. With odd seeds, the workers also turn cold. It checks that all guarantees hold.
 func TestLeader_survivesRandomFaults(t *testing.T) {
 	seeds := 40
 	if testing.Short() {
@@ -245,7 +285,12 @@ func runWithFaults(t *testing.T, seed uint64, streams bool) {
 		if streams {
 			a = far{c, networks[i], &served}
 		}
-		return startWorker(t, fmt.Sprintf("w%d", i), incarnation<<32, a, h)
+		return startWorker(t, fmt.Sprintf("w%d", i), incarnation<<32, a, h, func(cfg *worker.Config) {
+			if seed%2 == 1 {
+				forgetful := &forgetfulHost{sandboxes: h, dice: dice}
+				cfg.Host, cfg.Cache = forgetful, forgetful
+			}
+		})
 	}
 	for i := range 3 {
 		networks = append(networks, &faultyNetwork{chance: dice})

@@ -272,7 +272,8 @@ func logger(testing.TB) *slog.Logger { return slog.New(slog.DiscardHandler) }
 type sandboxes struct {
 	concurrency int
 	handBack    time.Duration
-	witness     *witness // nil: no checks
+	witness     *witness    // nil: no checks
+	cold        atomic.Bool // attempts neither start nor count as slow
 
 	mu      sync.Mutex
 	waiting []*attempt
@@ -319,7 +320,7 @@ func (s *sandboxes) checkSoon() {
 }
 
 func (s *sandboxes) feed() {
-	for len(s.waiting) > 0 && len(s.running) < s.concurrency {
+	for len(s.waiting) > 0 && len(s.running) < s.concurrency && !s.cold.Load() {
 		x := s.waiting[0]
 		s.waiting = s.waiting[1:]
 		s.running[x] = true
@@ -363,6 +364,9 @@ func (s *sandboxes) run(x *attempt) {
 
 // tooSlow returns the waiting attempts if all running ones are slow.
 func (s *sandboxes) tooSlow() {
+	if s.cold.Load() {
+		return
+	}
 	s.mu.Lock()
 	for x := range s.running {
 		if time.Since(x.began) < s.handBack {
