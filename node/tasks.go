@@ -156,7 +156,7 @@ func (r *taskReader) answerObserved(_ context.Context, body []byte) ([]byte, err
 		x := &ask.List[i]
 		b, ok := r.leader.Observed(x.ID, x.Fence)
 		if !ok {
-			x.Cold = r.leader.IsCold(x.Fence)
+			x.Cold = r.leader.IsCold(x.ID, x.Fence)
 			continue
 		}
 		x.At = b.At
@@ -180,7 +180,7 @@ func (r *taskReader) observe(progress bool, views ...*queue.View) {
 			observed(v, b.At, b.Progress)
 			continue
 		}
-		if r.leader.IsCold(v.Fence) {
+		if r.leader.IsCold(v.ID, v.Fence) {
 			v.WaitsFor = queue.WaitsForColdStart
 			continue
 		}

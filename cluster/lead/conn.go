@@ -78,6 +78,12 @@ func (c *conn) kill(k state.Kill) {
 	c.signal()
 }
 
+func (c *conn) hasKills() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.kills) > 0
+}
+
 // bound passes on the worker's new concurrency limit.
 func (c *conn) bound(n uint32) {
 	c.mu.Lock()
@@ -315,7 +321,11 @@ func (c *conn) Heartbeat(ctx context.Context, b workerproto.Heartbeat) error {
 }
 
 // recall asks the worker to hand back those cold assignments for which a warmer worker has room.
+// It adds nothing to kills that are still unsent, because they would pile up for a worker that reads no pushes.
 func (c *conn) recall(cold []workerproto.ColdAssignment) {
+	if c.hasKills() {
+		return
+	}
 	id := c.session.id
 	for _, m := range c.t.warmth.moves(id, cold) {
 		for _, a := range c.t.cfg.Machine.Movable(id, m.assignments, m.to) {

@@ -207,7 +207,7 @@ func (l *Leader) Observed(id queue.ID, assignment queue.Fence) (workerproto.Begu
 }
 
 // IsCold reports whether an assignment waits until its worker has prepared the module.
-func (l *Leader) IsCold(assignment queue.Fence) bool {
+func (l *Leader) IsCold(id queue.ID, assignment queue.Fence) bool {
 	t := l.term.Load()
-	return t != nil && t.warmth.isCold(assignment)
+	return t != nil && t.warmth.isCold(queue.AssignmentRef{ID: id, Fence: assignment})
 }

@@ -16,7 +16,7 @@ const maxListed = 1024
 type warmth struct {
 	mu      sync.Mutex
 	workers map[queue.Fence]*workerWarmth // by session, from its first heartbeat in this term
-	cold    map[queue.Fence]bool          // by assignment
+	cold    map[queue.AssignmentRef]bool  // with the id, because other tenants can guess a fence
 }
 
 type workerWarmth struct {
@@ -26,7 +26,7 @@ type workerWarmth struct {
 }
 
 func newWarmth() *warmth {
-	return &warmth{workers: map[queue.Fence]*workerWarmth{}, cold: map[queue.Fence]bool{}}
+	return &warmth{workers: map[queue.Fence]*workerWarmth{}, cold: map[queue.AssignmentRef]bool{}}
 }
 
 // degree says how much of some code a worker has prepared. Tasks only move to a higher degree,
@@ -77,11 +77,11 @@ func bounded[T any](list []T) []T { return list[:min(len(list), maxListed)] }
 // replaceCold sets the cold assignments of a worker. The caller holds the lock.
 func (w *warmth) replaceCold(worker *workerWarmth, cold []workerproto.ColdAssignment) {
 	for _, a := range worker.cold {
-		delete(w.cold, a.Assignment.Fence)
+		delete(w.cold, a.Assignment)
 	}
 	worker.cold = cold
 	for _, a := range cold {
-		w.cold[a.Assignment.Fence] = true
+		w.cold[a.Assignment] = true
 	}
 }
 
@@ -95,7 +95,7 @@ func (w *warmth) forget(session queue.Fence) {
 	}
 }
 
-func (w *warmth) isCold(assignment queue.Fence) bool {
+func (w *warmth) isCold(assignment queue.AssignmentRef) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.cold[assignment]

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windrow-dev/windrow/cluster/command"
 	"github.com/windrow-dev/windrow/queue"
+	"github.com/windrow-dev/windrow/queue/workerproto"
 	"github.com/windrow-dev/windrow/runtime/host"
 	"github.com/windrow-dev/windrow/runtime/worker"
 )
@@ -95,7 +96,7 @@ func (c *cluster) waitsInPlace(id queue.ID) {
 	c.t.Helper()
 	before := len(c.log())
 	pass(2 * time.Second)
-	if v, _ := c.machine.Task(id); !c.leader.IsCold(v.Fence) || len(c.log()) != before {
+	if v, _ := c.machine.Task(id); !c.leader.IsCold(id, v.Fence) || len(c.log()) != before {
 		c.t.Fatalf("%+v after the commands %v", v, c.log()[before:])
 	}
 }
@@ -185,6 +186,64 @@ func TestColdWorker_passesOnATaskWhileItFetchesTheModule(t *testing.T) {
 		c.startCold("cold", 8, func(cfg *worker.Config) { cfg.Modules = farModules{} })
 		c.startCold("warm", 1).compiled()
 		c.endsSoonOn("warm", c.submit(1, nil))
+	})
+}
+
+// slowModules needs a second for each fetch.
+type slowModules struct{ farModules }
+
+func (slowModules) Fetch(_ context.Context, digest string) (host.Module, error) {
+	pass(time.Second)
+	return host.Module{Digest: digest, Kind: host.KindCommand}, nil
+}
+
+func TestColdWorker_endsARevokedTaskWithoutCompiling(t *testing.T) {
+	rigged(t, func(t *testing.T, c *cluster) {
+		c.startCold("cold", 8, func(cfg *worker.Config) { cfg.Modules = slowModules{} })
+		id := c.submit(1, nil)
+		if _, err := c.Propose(t.Context(), &command.Revoke{Namespace: "default", ID: id}); err != nil {
+			t.Fatal(err)
+		}
+		pass(2 * time.Second)
+		if _, _, ended := c.ended(id); !ended {
+			t.Error("the task waits for the compiler")
+		}
+	})
+}
+
+// claimCold sends a heartbeat with one cold assignment.
+func (h *hand) claimCold(id queue.ID, fence queue.Fence) {
+	h.t.Helper()
+	cold := workerproto.ColdAssignment{Assignment: queue.AssignmentRef{ID: id, Fence: fence}, Code: workerproto.Code(rigCode)}
+	if err := h.Heartbeat(h.t.Context(), workerproto.Heartbeat{Seq: h.seq, Cold: []workerproto.ColdAssignment{cold}}); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func TestHostileWorker_cannotPileUpRecalls(t *testing.T) {
+	rigged(t, func(t *testing.T, c *cluster) {
+		c.startCold("warm", 1).compiled()
+		hostile := attachHand(t, c, "hostile", 1000)
+		c.submit(1, nil)
+		a := hostile.take().Assignments[0]
+		for range 100 {
+			hostile.claimCold(a.ID, a.Fence)
+		}
+		if n := len(hostile.take().Kills); n != 1 {
+			t.Errorf("the leader has kept %d kills", n)
+		}
+	})
+}
+
+func TestHostileWorker_cannotMarkTasksAsColdByGuessingFences(t *testing.T) {
+	rigged(t, func(t *testing.T, c *cluster) {
+		honest := attachHand(t, c, "honest", 1)
+		c.submit(1, nil)
+		a := honest.take().Assignments[0]
+		attachHand(t, c, "hostile", 1).claimCold(taskID(2), a.Fence)
+		if c.leader.IsCold(a.ID, a.Fence) {
+			t.Error("the task counts as cold")
+		}
 	})
 }
 

@@ -53,7 +53,7 @@ func (w *Worker) fetchModule(ctx context.Context, j *job, digest, sdk string) (h
 		<-marked
 	}
 	w.mu.Lock()
-	moved := j.cold != nil && j.dropped
+	moved := j.dropped && j.phase == answering // a job that is still here must not wait for the compiler
 	if !moved {
 		j.cold = nil
 	}
