@@ -280,10 +280,13 @@ func (e compiledEvent) apply(l *loop) {
 	}
 	l.h.warm.remove(e.m.codeName())
 	e.m.state = stateUnknown
-	if _, refused := errors.AsType[refusal](e.err); refused {
+	switch _, refused := errors.AsType[refusal](e.err); {
+	case refused:
 		l.failAll(e.m, queue.ErrUnavailable, e.err.Error())
-	} else {
+	case len(e.m.waiting) > 0:
 		l.passOn(e.m, e.err.Error())
+	case l.closing == nil: // no attempt is left to report why this node stays cold
+		l.h.log.Warn("failed to prepare a module; its next task tries again", "namespace", e.m.Namespace, "module", e.m.Name, "error", e.err)
 	}
 	l.forget(e.m)
 }

@@ -1,8 +1,14 @@
 package host
 
 import (
+	"context"
+	"errors"
+	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
+
+	"github.com/windrow-dev/windrow/test/guests"
 )
 
 func isWarm(h *Host, m *Module) bool {
@@ -34,6 +40,27 @@ func TestColdStart_isReportedAndOutlivesItsAttempt(t *testing.T) {
 	}
 	release()
 	eventually(t, "the host is warm", func() bool { return isWarm(h, &m) })
+}
+
+func TestColdStart_logsAFailureAfterItsAttemptHasLeft(t *testing.T) {
+	broken, left := errors.New("the disk is broken"), make(chan struct{})
+	var logged atomic.Bool
+	h := newHost(t, func(c *Config) {
+		c.ShareCode = func(context.Context, string, string, string, func() error) error {
+			<-left
+			return broken
+		}
+		c.Logger = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+			if err, _ := a.Value.Any().(error); errors.Is(err, broken) {
+				logged.Store(true)
+			}
+			return a
+		}}))
+	})
+	a := &Attempt{Module: addGuest(t, guests.Add)}
+	a.OnCold = func(CodeName, bool) { h.Drop(a.ID) }
+	h.Submit(a, func(Result) { close(left) })
+	eventually(t, "the failure is logged", logged.Load)
 }
 
 func TestPrepare_doesNotImportWithoutTheEnvironment(t *testing.T) {
