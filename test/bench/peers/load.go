@@ -40,7 +40,7 @@ type entry struct {
 func (t *trial) measure(ctx context.Context, entries ...entry) error {
 	for _, e := range entries {
 		for _, clients := range []int{1, manyClients} {
-			if _, err := e.rate(ctx, clients, *timeFlag/3); err != nil {
+			if _, err := e.rate(ctx, clients, *timeFlag/2); err != nil {
 				return err
 			}
 			if err := t.measureWith(ctx, e, clients); err != nil {
@@ -85,16 +85,19 @@ func (e entry) rate(ctx context.Context, clients int, duration time.Duration) (f
 	return float64(done.Load()) / time.Since(began).Seconds(), err
 }
 
-// measureBatches records the tasks per second from the first batch until finish has returned.
+// measureBatches records the tasks per second from the first batch until finish has returned. The same work comes first as a warm-up.
 func (t *trial) measureBatches(name string, submit, finish func() error) error {
-	began := time.Now()
-	for range batches {
-		if err := submit(); err != nil {
+	var began time.Time
+	for range 2 {
+		began = time.Now()
+		for range batches {
+			if err := submit(); err != nil {
+				return err
+			}
+		}
+		if err := finish(); err != nil {
 			return err
 		}
-	}
-	if err := finish(); err != nil {
-		return err
 	}
 	t.figures.add(runBatch, name, batches*batchSize/time.Since(began).Seconds())
 	return nil

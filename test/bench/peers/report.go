@@ -68,8 +68,8 @@ const (
 	columns    = 2
 	margin     = 16
 	panelWidth = 430
-	nameWidth  = 160
-	barWidth   = 200
+	nameWidth  = 190
+	barWidth   = 175
 	lineHeight = 17
 )
 

@@ -77,7 +77,7 @@ func measureRiver(ctx context.Context, t *trial) error {
 	if err := t.startPostgres(ctx); err != nil {
 		return err
 	}
-	pool, err := pgxpool.New(ctx, postgresURL+"?pool_max_conns=16")
+	pool, err := pgxpool.New(ctx, postgresURL+"?pool_max_conns=72") // for all clients, and River itself
 	if err != nil {
 		return err
 	}
@@ -89,20 +89,21 @@ func measureRiver(ctx context.Context, t *trial) error {
 	}
 	defer func() { _ = client.Stop(ctx) }() // the figures are complete
 
-	if err := measureRiverBatches(ctx, t, client); err != nil {
-		return err
-	}
-	// In production, autovacuum would have done this.
-	if _, err := pool.Exec(ctx, "VACUUM ANALYZE"); err != nil {
-		return err
-	}
-	return t.measure(ctx,
+	err = t.measure(ctx,
 		entry{runTask, "River, native Go", func(ctx context.Context) error { return g.call(ctx, client) }},
 		entry{enqueue, "River", func(ctx context.Context) error {
 			_, err := client.Insert(ctx, greetArgs{Name: "Ada"}, &river.InsertOpts{Queue: "parked"})
 			return err
 		}},
 	)
+	if err != nil {
+		return err
+	}
+	// In production, autovacuum would have done this.
+	if _, err := pool.Exec(ctx, "VACUUM ANALYZE"); err != nil {
+		return err
+	}
+	return measureRiverBatches(ctx, t, client)
 }
 
 func measureRiverBatches(ctx context.Context, t *trial, client *river.Client[pgx.Tx]) error {

@@ -41,6 +41,8 @@ for peer in postgres restate temporal airflow wasmtime; do
 	"install_$peer" || echo "cannot install $peer" >&2
 done
 
+"$peers/postgres/postgres" --version || true # it is the system's own
+
 work=$root/runtime/sandbox/testdata/work
 rm -f "$peers"/*.cwasm
 cp "$work"/*.wasm "$peers/"

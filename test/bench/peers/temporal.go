@@ -61,8 +61,8 @@ func measureTemporal(ctx context.Context, t *trial) error {
 	}
 	defer w.Stop()
 	return t.measure(ctx,
-		entry{function, "Temporal, activities", temporalCall(c, false)},
-		entry{function, "Temporal, local activities", temporalCall(c, true)},
+		entry{function, "Temporal (dev), activities", temporalCall(c, false)},
+		entry{function, "Temporal (dev), local activities", temporalCall(c, true)},
 	)
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -35,22 +36,29 @@ func measureWindrow(ctx context.Context, t *trial) error {
 	}
 	const greet = `{"task": "hello.greet", "input": {"name": "Ada"}}`
 	err := t.measure(ctx,
-		entry{enqueue, "Windrow", func(ctx context.Context) error {
-			return post(ctx, windrowURL+"/v1/tasks", `{"task": "hello.greet", "input": {"name": "Ada"}, "queue": "parked"}`, nil)
-		}},
 		entry{runTask, "Windrow, Go", windrowCall("/v1/tasks", greet, "Hello, Ada!")},
 		entry{runTask, "Windrow, JavaScript", windrowCall("/v1/tasks", `{"task": "jobs.add", "args": [0]}`, 1)},
 		entry{function, "Windrow, child tasks", windrowCall("/v1/tasks", `{"task": "jobs.children", "args": [0]}`, steps)},
 		entry{workflow, "Windrow, JavaScript", windrowCall("/v1/workflows/javascript/runs", "{}", steps)},
 		entry{workflow, "Windrow, Python", windrowCall("/v1/workflows/python/runs", "{}", steps)},
+		entry{enqueue, "Windrow", func(ctx context.Context) error {
+			return post(ctx, windrowURL+"/v1/tasks", `{"task": "hello.greet", "input": {"name": "Ada"}, "queue": "parked"}`, nil)
+		}},
 	)
 	if err != nil {
 		return err
 	}
+	var last struct{ IDs []string }
 	submit := func() error {
-		return send(ctx, http.MethodPost, windrowURL+"/v1/tasks/batch", "application/x-ndjson", strings.Repeat(greet+"\n", batchSize), nil)
+		return send(ctx, http.MethodPost, windrowURL+"/v1/tasks/batch", "application/x-ndjson", strings.Repeat(greet+"\n", batchSize), &last)
 	}
-	return t.measureBatches("Windrow, Go", submit, func() error { return awaitEmptyQueue(ctx) })
+	return t.measureBatches("Windrow, Go", submit, func() error {
+		var task struct{ Result string }
+		if err := get(ctx, windrowURL+"/v1/tasks/"+last.IDs[batchSize-1]+"?wait=1m", &task); err != nil {
+			return err
+		}
+		return errors.Join(expect(task.Result, "Hello, Ada!"), awaitEmptyQueue(ctx))
+	})
 }
 
 // windrowCall returns a request that starts a task or a run, and waits for its result.
