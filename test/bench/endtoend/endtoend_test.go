@@ -62,6 +62,7 @@ var measures = []measure{
 	{name: "python", aim: "–", run: firstPython, seldom: true},
 	{name: "compile", aim: "–", run: compileGo, seldom: true},
 	{name: "go", aim: "–", run: goCommands, seldom: true},
+	{name: "javascript", aim: "–", run: javascript, seldom: true},
 	{name: "sandboxes", aim: "≤ 8 MiB", run: sandboxes, seldom: true},
 	{name: "waiting", aim: "–", run: waiting, seldom: true},
 	{name: "million", aim: "–", run: million, seldom: true},

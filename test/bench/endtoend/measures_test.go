@@ -178,11 +178,11 @@ func batches(ctx context.Context, b *bench) error {
 
 // drainOn fills a paused queue with tasks, resumes it, and waits for the last
 // one.
-func (b *bench) drainOn(n *node, name string, count int) error {
+func (b *bench) drainOn(n *node, name, task string, count int) error {
 	if err := n.send("POST", "/v1/queues/default/pause", "application/json", []byte("{}")); err != nil {
 		return err
 	}
-	body := batchOf(call, 10_000)
+	body := batchOf(task, 10_000)
 	for range count / 10_000 {
 		if err := n.send("POST", "/v1/tasks/batch", "application/x-ndjson", body); err != nil {
 			return err
@@ -236,7 +236,7 @@ func drain(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	return b.drainOn(n, "drain of 100,000 tasks, a fresh sandbox each", 100_000)
+	return b.drainOn(n, "drain of 100,000 tasks, a fresh sandbox each", call, 100_000)
 }
 
 func drain3(ctx context.Context, b *bench) error {
@@ -244,7 +244,7 @@ func drain3(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	return b.drainOn(all[0], "drain of 100,000 tasks, three nodes on this machine", 100_000)
+	return b.drainOn(all[0], "drain of 100,000 tasks, three nodes on this machine", call, 100_000)
 }
 
 // failover kills the leader of three servers. It then submits to another one
