@@ -64,6 +64,7 @@ func (u *Upstream) Forward(w http.ResponseWriter, r *http.Request, x *Exchange) 
 			if err := t.redact(resp); err != nil {
 				return err
 			}
+			t.keepReason(resp)
 			if isBuffered(resp) {
 				proxy.FlushInterval = 0 // so the headers and the body wake the guest only once
 			}

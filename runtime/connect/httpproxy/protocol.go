@@ -198,7 +198,8 @@ const (
 
 // Serve serves HTTP on one stream until the guest or ctx ends it.
 func Serve(ctx context.Context, guest net.Conn, h http.Handler, log *slog.Logger) error {
-	l := &single{conn: guest, ended: make(chan struct{})}
+	conn := &reasonConn{Conn: guest}
+	l := &single{conn: conn, ended: make(chan struct{})}
 	var taken atomic.Bool // by a protocol such as WebSocket
 	server := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -214,7 +215,7 @@ func Serve(ctx context.Context, guest net.Conn, h http.Handler, log *slog.Logger
 		MaxHeaderBytes:               headerBytes,
 		DisableGeneralOptionsHandler: true,
 		ErrorLog:                     slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-		BaseContext:                  func(net.Listener) context.Context { return context.WithValue(ctx, guestKey{}, guest) },
+		BaseContext:                  func(net.Listener) context.Context { return context.WithValue(ctx, guestKey{}, conn) },
 		ConnState: func(_ net.Conn, state http.ConnState) {
 			switch state {
 			case http.StateClosed:
@@ -236,8 +237,10 @@ type guestKey struct{}
 
 // guestOf returns the stream on which a request has arrived.
 func guestOf(r *http.Request) net.Conn {
-	guest, _ := r.Context().Value(guestKey{}).(net.Conn)
-	return guest
+	if c, ok := r.Context().Value(guestKey{}).(*reasonConn); ok {
+		return c.Conn
+	}
+	return nil
 }
 
 // single is a listener with one connection. Accept then waits until the connection is no

@@ -105,6 +105,19 @@ func get(t testing.TB, c *http.Client, url string) (*http.Response, string) {
 	return resp, string(body)
 }
 
+func TestProtocol_keepsReasonWithoutCredentials(t *testing.T) {
+	_, to := system(t, "", func(w http.ResponseWriter, _ *http.Request) {
+		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			defer conn.Close()
+			fmt.Fprintf(conn, "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 401 Expired %s\r\nContent-Length: 2\r\n\r\nno", token)
+		}
+	})
+	resp, body := get(t, client(t, to), "http://crm/")
+	if !strings.HasPrefix(resp.Status, "401 Expired ") || strings.Contains(resp.Status, token) || body != "no" {
+		t.Errorf("got %q with the body %q", resp.Status, body)
+	}
+}
+
 func TestProtocol_addsCredentials(t *testing.T) {
 	s, to := system(t, "/v1", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, "%s|%s|%t|%v|%s", r.URL.RequestURI(), r.Host, r.Header.Get("Authorization") == "Bearer "+token, r.Header.Values("X-Team"), r.Header.Get("X_Team"))
