@@ -20,7 +20,7 @@ func TestPush_runsOrdinaryGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	invoke(t, "", "--server", n.URL(), "push", "testdata/ordinary").Want(t, cli.ExitOK).Says(t, "ordinary can open connections directly")
-	for name, want := range map[string]string{"get": "true", "zone": "Europe/Berlin", "dial": "no_connection", "child": "wait for child"} {
+	for name, want := range map[string]string{"get": "true", "many": "true", "zone": "Europe/Berlin", "dial": "no_connection", "child": "wait for child"} {
 		task, err := n.Client().Tasks.SubmitWait(t.Context(), wire.Call{Task: "ordinary." + name})
 		if task == nil {
 			t.Fatal(err)

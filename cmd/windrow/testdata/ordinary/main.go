@@ -2,8 +2,10 @@
 package main
 
 import (
+	"errors"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/windrow-dev/windrow/cmd/windrow/testdata/ordinary/client"
@@ -30,6 +32,16 @@ var _ = guest.Handle("get", func(*guest.Context, struct{}) (bool, error) {
 		_, err = client.API.Get("http://api/")
 	}
 	return err == nil, err
+}, guest.Connections("api"))
+
+var _ = guest.Handle("many", func(*guest.Context, struct{}) (bool, error) {
+	errs := make([]error, 100)
+	var requests sync.WaitGroup
+	for i := range errs {
+		requests.Go(func() { _, errs[i] = http.Head("http://api/") })
+	}
+	requests.Wait()
+	return true, errors.Join(errs...)
 }, guest.Connections("api"))
 
 var _ = guest.Handle("dial", func(*guest.Context, struct{}) (bool, error) {
