@@ -8,10 +8,19 @@ let effects = [];
 const objects = new Map(),
   pause = (ms) => new Promise((r) => setTimeout(r, ms));
 const md5 = (b) => createHash("md5").update(b).digest("hex");
+
+/** Returns what S3 stores for a body in the encoding aws-chunked. */
+function withoutFraming(body) {
+  const start = body.indexOf("\n") + 1;
+  const end = start + parseInt(body.subarray(0, start), 16);
+  return Buffer.concat(end > start ? [body.subarray(start, end), withoutFraming(body.subarray(end + 2))] : []);
+}
+
 async function serve(req, res) {
   const parts = [];
   for await (const p of req) parts.push(p);
-  const body = Buffer.concat(parts),
+  const sent = Buffer.concat(parts),
+    body = req.headers["content-encoding"] === "aws-chunked" ? withoutFraming(sent) : sent,
     url = new URL(req.url, "http://x"),
     path = url.pathname,
     n = Number(url.searchParams.get("n"));
@@ -58,6 +67,7 @@ async function serve(req, res) {
   if (path === "/gzip") return res.setHeader("content-encoding", "gzip").end(zlib.gzipSync("plain"));
   if (path === "/moved") return res.writeHead(302, { location: "/slow?n=0" }).end();
   if (path === "/cut") return res.writeHead(200, { "content-length": 9 }).write("half", () => res.destroy());
+  if (path === "/reason") return res.writeHead(n, url.searchParams.get("text")).end("body");
   if (path === "/missing") return res.writeHead(404).end();
   json({ url: req.url, host: req.headers.host, length: body.length, type: req.headers["content-type"]?.split(";")[0] });
 }

@@ -52,6 +52,7 @@ func Build(root, entry string) (Bundle, error) {
 		Metafile:          true,
 		Plugins: []api.Plugin{
 			{Name: "windrow", Setup: keepProvided}, {Name: "node", Setup: preferNodeEntries}, {Name: "aws", Setup: preferNodeInAWS},
+			{Name: "aws-streams", Setup: streamBodiesInAWS},
 		},
 	})
 	if len(result.Errors) > 0 {
@@ -108,6 +109,20 @@ func preferNodeInAWS(build api.PluginBuild) {
 	build.OnLoad(api.OnLoadOptions{Filter: parts}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
 		code, err := os.ReadFile(strings.TrimSuffix(args.Path, ".browser.js") + ".js")
 		return api.OnLoadResult{Contents: new(string(code))}, err
+	})
+}
+
+// streamBodiesInAWS lets the AWS SDK upload a stream of Node.js. For browsers, it expects a web stream, and sets a
+// header that browsers drop and our fetch rejects. With a version that has other code, such an upload throws.
+func streamBodiesInAWS(build api.PluginBuild) {
+	const parts = `(@smithy/.*/getAwsChunkedEncodingStream\.browser|@aws-sdk/.*/flexibleChecksumsMiddleware)\.js$`
+	edits := strings.NewReplacer(
+		"readableStream.getReader()", "ReadableStream.from(readableStream).getReader()",
+		`"transfer-encoding": "chunked",`, "",
+	)
+	build.OnLoad(api.OnLoadOptions{Filter: parts}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
+		code, err := os.ReadFile(args.Path)
+		return api.OnLoadResult{Contents: new(edits.Replace(string(code)))}, err
 	})
 }
 

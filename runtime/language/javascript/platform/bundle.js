@@ -3,6 +3,7 @@ import { build } from "esbuild";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { resolve } from "node:path";
+import { patches } from "./patches.js";
 
 /** Returns the code of a module that stands for an import of a package, or undefined. */
 function replacement({ path, importer }) {
@@ -52,7 +53,7 @@ const { metafile } = await build({
     "globalThis.FinalizationRegistry": "undefined", // undici would cancel a body as soon as its Response is freed
     "performance.markResourceTiming": "Function.prototype",
   },
-  plugins: [imports],
+  plugins: [imports, patches],
 });
 cpSync("recorded", "dist/lib", { recursive: true });
 

@@ -2,6 +2,8 @@ import { Buffer } from "node:buffer";
 
 /** Returns a string or binary data as a Buffer, which shares the memory of the latter. */
 export function toBuffer(data, encoding) {
+  if (typeof data === "string" && encoding === "hex" && data.length % 2)
+    throw Object.assign(new TypeError("hex needs an even number of digits"), { code: "ERR_INVALID_ARG_VALUE" });
   if (typeof data === "string") return Buffer.from(data, encoding);
   if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (data instanceof ArrayBuffer) return Buffer.from(data);

@@ -3,10 +3,9 @@
 const errors = { Error, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
 
 export function structuredClone(value, options) {
-  const transferred = options?.transfer ?? [];
-  const result = copy(value, new Map());
-  for (const buffer of transferred) buffer.transfer?.();
-  return result;
+  const [transferred] = options?.transfer ?? [];
+  if (transferred) throw new Error("the option transfer of structuredClone is not supported in Windrow: leave it out");
+  return copy(value, new Map());
 }
 
 function refuse(value) {

@@ -29,10 +29,10 @@ const labels = {
   "utf-16": "utf-16le",
   ucs2: "utf-16le",
   "ucs-2": "utf-16le",
-  latin1: "latin1",
-  "iso-8859-1": "latin1",
-  ascii: "latin1",
-  "us-ascii": "latin1",
+  latin1: "windows-1252",
+  "iso-8859-1": "windows-1252",
+  ascii: "windows-1252",
+  "us-ascii": "windows-1252",
 };
 
 /** Returns the number of bytes at the end that begin a character of UTF-8 without completing it. */
@@ -83,7 +83,7 @@ export class TextDecoder {
   }
   #text(bytes) {
     if (this.encoding === "utf-8") return decode(bytes, this.fatal);
-    if (this.encoding === "latin1") return textOf(bytes);
+    if (this.encoding === "windows-1252") return textOf(bytes);
     const even = bytes.slice(0, bytes.length & ~1),
       text = textOf(new Uint16Array(even.buffer));
     const whole = text.isWellFormed() && bytes.length % 2 === 0;

@@ -1,11 +1,31 @@
 // Event, EventTarget, AbortController and DOMException.
 
 const codes = {
-  AbortError: 20,
+  IndexSizeError: 1,
+  DOMStringSizeError: 0,
+  HierarchyRequestError: 3,
+  WrongDocumentError: 4,
   InvalidCharacterError: 5,
-  DataCloneError: 25,
-  TimeoutError: 23,
+  NoDataAllowedError: 0,
+  NoModificationAllowedError: 7,
+  NotFoundError: 8,
+  NotSupportedError: 9,
+  InUseAttributeError: 10,
+  InvalidStateError: 11,
+  SyntaxError: 12,
+  InvalidModificationError: 13,
+  NamespaceError: 14,
+  InvalidAccessError: 15,
+  ValidationError: 0,
+  TypeMismatchError: 17,
+  SecurityError: 18,
+  NetworkError: 19,
+  AbortError: 20,
+  URLMismatchError: 21,
   QuotaExceededError: 22,
+  TimeoutError: 23,
+  InvalidNodeTypeError: 24,
+  DataCloneError: 25,
 };
 
 export class DOMException extends Error {

@@ -1,5 +1,6 @@
 // Installs what browsers and Node.js add to the language.
 import "./language.js";
+import "./dates.js";
 import { now } from "_windrow";
 import { AbortController, AbortSignal, CustomEvent, DOMException, Event, EventTarget } from "./events.js";
 import { atob, btoa, TextDecoder, TextEncoder } from "./encoding.js";
@@ -23,7 +24,28 @@ export function restartClock() {
   performance.timeOrigin = Date.now();
 }
 
-const performance = { now: () => now() - start, timeOrigin: Date.now(), mark() {}, measure() {} };
+const marks = new Map(); // their times, by name
+
+function timeOfMark(mark) {
+  if (typeof mark !== "string") return mark;
+  if (!marks.has(mark)) throw new DOMException(`The "${mark}" performance mark has not been set`, "SyntaxError");
+  return marks.get(mark);
+}
+
+const performance = {
+  now: () => now() - start,
+  timeOrigin: Date.now(),
+  mark(name, { startTime = performance.now(), detail = null } = {}) {
+    marks.set(String(name), startTime);
+    return { name: String(name), entryType: "mark", startTime, duration: 0, detail };
+  },
+  measure(name, from, to) {
+    const { start, end = to, duration, detail = null } = typeof from === "string" ? { start: from } : (from ?? {});
+    const endTime = timeOfMark(end) ?? performance.now();
+    const startTime = timeOfMark(start) ?? endTime - (duration ?? endTime);
+    return { name, entryType: "measure", startTime, duration: duration ?? endTime - startTime, detail };
+  },
+};
 
 const env = new Proxy(
   { NODE_ENV: "production" },

@@ -32,11 +32,14 @@ function unschedule(timer) {
   if (timers.delete(timer.id)) queue.splice(queue.lastIndexOf(timer), 1);
 }
 
+const MAX_DELAY = 2 ** 31 - 1; // milliseconds. Node.js runs a timer with a longer one at once
+
 class Timeout {
   isCleared = false;
   constructor(callback, delay, args, repeat) {
     if (typeof callback !== "function") throw new TypeError("the first argument of a timer must be a function");
-    this.delay = Math.max(repeat ? 1 : 0, Number(delay) || 0);
+    if (delay > MAX_DELAY) throw new RangeError(`a timer can wait at most ${MAX_DELAY} ms: use sleep from "windrow"`);
+    this.delay = Math.max(1, Math.trunc(delay) || 0);
     Object.assign(this, { callback, args, repeat, id: next++, referenced: true });
   }
   refresh() {

@@ -23,6 +23,8 @@ function parse(text, base) {
   };
   if (!url.scheme) throw invalid(text);
   const [, main, query, fragment] = /^([^?#]*)(?:\?([^#]*))?(?:#([^]*))?$/.exec(rest);
+  if (url.scheme === "file:" && /^[/\\]*[a-z]\|/i.test(main))
+    throw new TypeError("a drive letter with | is not supported in Windrow: use a colon");
   const special = isSpecial(url.scheme),
     slashes = special ? main.replaceAll("\\", "/") : main;
   if (query !== undefined) url.query = percentEncode(query, special ? SPECIAL_QUERY : QUERY);

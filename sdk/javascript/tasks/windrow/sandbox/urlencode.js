@@ -9,8 +9,8 @@ const hex = (byte) => "%" + byte.toString(16).toUpperCase().padStart(2, "0");
 export const FRAGMENT = ' "<>`',
   QUERY = ' "#<>',
   SPECIAL_QUERY = QUERY + "'",
-  PATH = QUERY + "?^`{}",
-  USER = PATH + "/:;=@[\\]|";
+  PATH = QUERY + "?`{}",
+  USER = PATH + "/:;=@[\\]^|";
 
 /** Encodes controls, characters beyond ASCII, and those of a set. */
 export function percentEncode(text, set = "") {

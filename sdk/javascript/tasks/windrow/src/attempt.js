@@ -64,7 +64,7 @@ export class Attempt {
     if (!this.#abort) return;
     clearTimeout(this.limit);
     const abort = () => this.#abort.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
-    this.limit = setTimeout(abort, Number(ask(this.host, REMAINING))).unref();
+    this.limit = setTimeout(abort, Math.min(Number(ask(this.host, REMAINING)), 2 ** 31 - 1)).unref();
   }
 
   /** Throws Cancelled if the running code must clean up now. It does so only once. */

@@ -7,6 +7,9 @@ export function checkValue(value) {
   if (value instanceof Set) throw new TypeError("a Set cannot be sent as JSON: use [...set]");
   if (value instanceof Promise) throw new TypeError("a Promise cannot be sent as JSON: await it");
   if (value instanceof ArrayBuffer) throw new TypeError("an ArrayBuffer cannot be sent as JSON: encode it as base64");
+  if (value instanceof RegExp) throw new TypeError("a RegExp cannot be sent as JSON: use its source");
+  if (value instanceof Error && JSON.stringify(value) === "{}")
+    throw new TypeError(`an Error cannot be sent as JSON: throw it, or use its message (${value.message})`);
   const kind = value?.[Symbol.toStringTag]; // of a Response, a Blob or an iterator, for example
   if (kind && typeof value === "object" && !ArrayBuffer.isView(value) && JSON.stringify(value) === "{}")
     throw new TypeError(`a ${kind} cannot be sent as JSON: convert it to a string, an array or a plain object`);

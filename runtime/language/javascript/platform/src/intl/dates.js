@@ -6,6 +6,9 @@ import { DATE_OPTIONS, keyOf, TIME_OPTIONS } from "./tables.js";
 
 const zones = recorded("zones");
 
+// Builds of the time zone database differ before 1970. Libraries look up to a day back to find the offset at its start.
+const ZONES_AGREE_FROM = Date.UTC(1969, 11, 31);
+
 export const NUMERIC_DATE = { year: "numeric", month: "numeric", day: "numeric" };
 export const NUMERIC_TIME = { hour: "numeric", minute: "numeric", second: "numeric" };
 
@@ -71,6 +74,7 @@ export class DateTimeFormat {
     const time = new Date(Number(date)).getTime();
     if (Number.isNaN(time)) throw new RangeError("Invalid time value");
     const zone = this.#zone;
+    if (time < ZONES_AGREE_FROM && zone !== "UTC") throw unsupported(`the time zone ${zone} before 1970`);
     const offset = zone === "UTC" ? 0 : Number(decode(compute("zoneOffset", { zone, time: Math.floor(time / 1000) })));
     const local = new Date(time + offset * 1000);
     const year = local.getUTCFullYear();

@@ -23,13 +23,13 @@ export function requireDefaults(options, defaults) {
   }
 }
 
-/** Adds properties to the result of resolvedOptions that throw when they are read. */
+/** Adds properties to the result of resolvedOptions that throw when they are read or copied. */
 export function withUnknown(resolved, names) {
   for (const name of names) {
     const get = () => {
       throw unsupported(`resolvedOptions().${name}`);
     };
-    Object.defineProperty(resolved, name, { get });
+    Object.defineProperty(resolved, name, { get, enumerable: true });
   }
   return resolved;
 }

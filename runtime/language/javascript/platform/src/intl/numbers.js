@@ -1,5 +1,5 @@
 // Intl.NumberFormat fills in the patterns that were recorded from Node.js, such as "minusSign:-|currency:$|integer:1".
-import { findLocale, joinParts, requireDefaults, unsupported, withUnknown } from "./locale.js";
+import { findLocale, joinParts, requireDefaults, unsupported } from "./locale.js";
 
 const DEFAULTS = {
   numberingSystem: "latn",
@@ -51,7 +51,7 @@ export class NumberFormat {
     this.#options = {
       locale,
       style,
-      ...(style === "currency" && { currency, currencyDisplay }),
+      ...(style === "currency" && { currency, currencyDisplay, currencySign: DEFAULTS.currencySign }),
       minimumIntegerDigits: inRange("minimumIntegerDigits", options.minimumIntegerDigits ?? 1, 1, 21),
       minimumFractionDigits: inRange("minimumFractionDigits", least, 0, 20),
       maximumFractionDigits: inRange("maximumFractionDigits", most, least, 20),
@@ -100,6 +100,26 @@ export class NumberFormat {
   }
 
   resolvedOptions() {
-    return withUnknown({ ...this.#options }, Object.keys(DEFAULTS));
+    const { locale, ...options } = this.#options;
+    const {
+      numberingSystem,
+      notation,
+      signDisplay,
+      roundingMode,
+      roundingIncrement,
+      trailingZeroDisplay,
+      roundingPriority,
+    } = DEFAULTS;
+    return {
+      locale,
+      numberingSystem,
+      ...options,
+      notation,
+      signDisplay,
+      roundingMode,
+      roundingIncrement,
+      trailingZeroDisplay,
+      roundingPriority,
+    };
   }
 }

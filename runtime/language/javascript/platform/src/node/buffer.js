@@ -21,7 +21,13 @@ const codecOf = (encoding) => (encoding ? codecs.get(String(encoding).toLowerCas
 const bytesOf = (value, encoding) => (typeof value === "string" ? codecOf(encoding)?.toBytes(value) : undefined);
 
 Buffer.isEncoding = (encoding) => Boolean(encoding && codecOf(encoding)) || isEncoding(encoding);
-Buffer.byteLength = (value, encoding) => bytesOf(value, encoding)?.byteLength ?? byteLength(value, encoding);
+
+// Like Node.js, it assumes that base64 and hex are valid.
+Buffer.byteLength = (value, encoding) => {
+  if (typeof value !== "string") return byteLength(value);
+  if (codecOf(encoding) === utf8) return utf8.toBytes(value).byteLength;
+  return /^base64(url)?$/i.test(encoding) ? (value.replace(/==?$/, "").length * 3) >>> 2 : byteLength(value, encoding);
+};
 
 Buffer.from = (value, encoding, length) => {
   const bytes = bytesOf(value, encoding);

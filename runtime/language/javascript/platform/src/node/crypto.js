@@ -81,8 +81,13 @@ function collector(methodsFor) {
 function createHmac(algorithm, key, options) {
   const hash = hashName(algorithm);
   const secret = secretOf(key, options?.encoding);
+  let isDone = false;
   return collector((message) => ({
-    digest: (encoding) => encoded(compute("hmac", { hash }, secret, message()), encoding),
+    digest(encoding) {
+      const digest = isDone ? Buffer.alloc(0) : compute("hmac", { hash }, secret, message());
+      isDone = true;
+      return encoded(digest, encoding);
+    },
   }));
 }
 
@@ -99,9 +104,17 @@ function signatureOptions(
   return { hash, format: "pss", length: saltLength === constants.RSA_PSS_SALTLEN_AUTO ? 0 : saltLength };
 }
 
-const sign = (algorithm, data, key) => compute("sign", signatureOptions(algorithm, key), createPrivateKey(key), data);
+function checkedKey(algorithm, key) {
+  if (algorithm && key.asymmetricKeyType === "ed25519") throw new Error("invalid digest: pass null for an Ed25519 key");
+  return key;
+}
+
+const sign = (algorithm, data, key) =>
+  compute("sign", signatureOptions(algorithm, key), checkedKey(algorithm, createPrivateKey(key)), data);
 const verify = (algorithm, data, key, signature) =>
-  JSON.parse(compute("verify", signatureOptions(algorithm, key), createPublicKey(key), data, signature));
+  JSON.parse(
+    compute("verify", signatureOptions(algorithm, key), checkedKey(algorithm, createPublicKey(key)), data, signature),
+  );
 
 const pbkdf2Sync = (password, salt, iterations, length, hash) =>
   compute("pbkdf2", { hash: hashName(hash), iterations, length }, password, salt);
@@ -171,7 +184,8 @@ export default {
     collector((message) => ({ sign: (key, encoding) => encoded(sign(algorithm, message(), key), encoding) })),
   createVerify: (algorithm) =>
     collector((message) => ({
-      verify: (key, signature, encoding) => verify(algorithm, message(), key, toBuffer(signature, encoding)),
+      verify: (key, signature, encoding) =>
+        verify(algorithm, message(), key, typeof signature === "string" ? Buffer.from(signature, encoding) : signature),
     })),
 
   randomBytes: withOptionalCallback(randomBytes),

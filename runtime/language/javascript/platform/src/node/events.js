@@ -1,6 +1,17 @@
 import EventEmitter from "events/";
+import { notSupported } from "windrow:sandbox";
 
-const { once } = EventEmitter;
+const { init, once } = EventEmitter;
+
+function refuseCapture(isWanted) {
+  if (isWanted) throw notSupported("the option captureRejections");
+}
+
+Object.defineProperty(EventEmitter, "captureRejections", { get: () => false, set: refuseCapture, enumerable: true });
+EventEmitter.init = function (options) {
+  refuseCapture(options?.captureRejections);
+  init.call(this);
+};
 
 EventEmitter.captureRejectionSymbol = Symbol.for("nodejs.rejection");
 

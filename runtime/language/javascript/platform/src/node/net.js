@@ -201,7 +201,9 @@ class Socket extends Duplex {
     clearTimeout(this.#idleTimer);
     this.timeout = milliseconds;
     this.#idleTimer =
-      milliseconds && !this.destroyed ? setTimeout(() => this.emit("timeout"), milliseconds) : undefined;
+      milliseconds && !this.destroyed
+        ? setTimeout(() => this.emit("timeout"), Math.min(milliseconds, 2 ** 31 - 1))
+        : undefined;
     if (callback) this[milliseconds ? "once" : "off"]("timeout", callback);
     return this;
   }

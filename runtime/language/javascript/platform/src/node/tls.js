@@ -1,5 +1,6 @@
 // The host performs TLS, so an encrypted socket is an ordinary one.
 import net from "node:net";
+import { notSupported } from "windrow:sandbox";
 
 function connect(...args) {
   const [options, callback] = net._normalizeArgs(args);
@@ -9,4 +10,11 @@ function connect(...args) {
   return socket;
 }
 
-export default { connect, createSecureContext: (options) => ({ ...options }) };
+// The usual placeholder is a function, whose length would be 0.
+const rootCertificates = new Proxy([], {
+  get() {
+    throw notSupported("node:tls.rootCertificates");
+  },
+});
+
+export default { connect, rootCertificates, createSecureContext: (options) => ({ ...options }) };

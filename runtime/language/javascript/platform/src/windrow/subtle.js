@@ -124,6 +124,12 @@ function signatureArguments(algorithm, key, usage, data) {
 
 const hmac = (hash, data, { key }) => node.createHmac(hash, key).update(data).digest();
 
+/** Unlike node:crypto, Web Crypto accepts no strings as data. */
+function requireBinary(...values) {
+  if (values.some((value) => typeof value === "string"))
+    throw new TypeError("the data must be an ArrayBuffer or a view of one: encode a string with TextEncoder");
+}
+
 function startGCM(create, { iv, additionalData = "", tagLength = 128 }, object) {
   return create(`aes-${object.symmetricKeySize * 8}-gcm`, object, iv, { authTagLength: tagLength / 8 }).setAAD(
     additionalData,
@@ -132,6 +138,7 @@ function startGCM(create, { iv, additionalData = "", tagLength = 128 }, object) 
 
 function derive(algorithm, object, bits) {
   const { salt, info, iterations } = algorithm;
+  requireBinary(salt, info);
   if (nameOf(algorithm) === "HKDF") return node.hkdfSync(hashOf(algorithm), object, salt, info, bits / 8);
   return toArrayBuffer(node.pbkdf2Sync(object.export(), salt, iterations, bits / 8, hashOf(algorithm)));
 }
@@ -140,6 +147,7 @@ const secretBits = (algorithm) => algorithm.length ?? BLOCK_BITS[hashOf(algorith
 
 const subtle = {
   async digest(algorithm, data) {
+    requireBinary(data);
     return toArrayBuffer(node.hash(nameOf(algorithm, BLOCK_BITS), data, "buffer"));
   },
 
@@ -157,6 +165,7 @@ const subtle = {
   },
 
   async importKey(format, data, algorithm, extractable, usages) {
+    requireBinary(data);
     const key = new CryptoKey(
       failingAs("DataError", () => readKey(format, data, algorithm)),
       algorithm,
@@ -185,11 +194,13 @@ const subtle = {
   },
 
   async sign(algorithm, key, data) {
+    requireBinary(data);
     const args = signatureArguments(algorithm, key, "sign", data);
     return toArrayBuffer(key.type === "secret" ? hmac(...args) : node.sign(...args));
   },
 
   async verify(algorithm, key, signature, data) {
+    requireBinary(signature, data);
     const args = signatureArguments(algorithm, key, "verify", data);
     if (key.type !== "secret") return node.verify(...args, signature);
     const expected = hmac(...args);
@@ -197,11 +208,13 @@ const subtle = {
   },
 
   async encrypt(algorithm, key, data) {
+    requireBinary(data, algorithm.iv, algorithm.additionalData);
     const cipher = startGCM(node.createCipheriv, algorithm, use(key, algorithm, "encrypt"));
     return toArrayBuffer(Buffer.concat([cipher.update(data), cipher.final(), cipher.getAuthTag()]));
   },
 
   async decrypt(algorithm, key, data) {
+    requireBinary(data, algorithm.iv, algorithm.additionalData);
     const cipher = startGCM(node.createDecipheriv, algorithm, use(key, algorithm, "decrypt"));
     const bytes = toBuffer(data);
     return failingAs("OperationError", () => {
