@@ -32,7 +32,6 @@ type request struct {
 	Length     int
 	Iterations int
 	Checksum   uint32 // of the bytes so far
-	Offset     uint32 // in bytes
 	Locale     string
 	Zone       string
 	Time       int64 // seconds since 1970
@@ -49,7 +48,6 @@ var functions = map[string]func(*request) ([]byte, error){
 	"hkdf":         deriveHKDF,
 	"encrypt":      encrypt,
 	"decrypt":      decrypt,
-	"cryptPart":    cryptPart,
 	"generateKey":  generateKey,
 	"importKey":    importKey,
 	"exportKey":    exportKey,

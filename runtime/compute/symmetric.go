@@ -12,9 +12,7 @@ import (
 	_ "crypto/sha256" // registers the hash
 	_ "crypto/sha3"   // registers the hash
 	_ "crypto/sha512" // registers the hash
-	"crypto/subtle"
 	"encoding"
-	"encoding/binary"
 	"fmt"
 	"hash"
 	"hash/crc32"
@@ -143,30 +141,4 @@ func decrypt(r *request) ([]byte, error) {
 		return nil, err
 	}
 	return gcm.Open(nil, r.inputs[1], r.inputs[2], r.inputs[3])
-}
-
-// cryptPart encrypts or decrypts the part of an AES-GCM message that starts at Offset. It authenticates nothing.
-func cryptPart(r *request) ([]byte, error) {
-	block, err := aes.NewCipher(r.inputs[0])
-	if err != nil {
-		return nil, err
-	}
-	gcm, err := newGCM(r)
-	if err != nil {
-		return nil, err
-	}
-	// The key stream consists of encrypted counters. Its start reveals the first one, for a nonce of any length.
-	counter := gcm.Seal(nil, r.inputs[1], make([]byte, aes.BlockSize), nil)[:aes.BlockSize]
-	block.Decrypt(counter, counter)
-	n := binary.BigEndian.Uint32(counter[12:]) + r.Offset/aes.BlockSize // unlike in cipher.NewCTR, only 32 bits count
-	text, skip := r.inputs[2], int(r.Offset%aes.BlockSize)
-	stream := make([]byte, skip+len(text)+aes.BlockSize)
-	for at := 0; at < skip+len(text); at += aes.BlockSize {
-		binary.BigEndian.PutUint32(counter[12:], n)
-		block.Encrypt(stream[at:], counter)
-		n++
-	}
-	part := stream[skip : skip+len(text)]
-	subtle.XORBytes(part, part, text)
-	return part, nil
 }

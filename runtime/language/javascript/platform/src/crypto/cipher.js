@@ -1,4 +1,4 @@
-// AES-GCM. The host computes the tag from the whole message.
+// AES-GCM, on a host function that takes whole messages.
 import { StringDecoder } from "node:string_decoder";
 import { addPlaceholders, notSupported } from "windrow:sandbox";
 import { toBuffer } from "../bytes.js";
@@ -11,7 +11,6 @@ export class Cipher {
   #key;
   #nonce;
   #chunks = [];
-  #offset = 0;
   #additional = [];
   #tag;
   #decoder;
@@ -43,13 +42,13 @@ export class Cipher {
     return this.#tag;
   }
 
-  // Callers often drop the result of final, because it is empty with GCM. So each update must return its own part.
+  // Callers often drop the result of final, because it is empty with GCM. So each update must return its own part. GCM
+  // is a stream cipher: sealing the bytes so far gives that part in both directions.
   update(data, inputEncoding, outputEncoding) {
     const chunk = Buffer.from(toBuffer(data, inputEncoding));
     this.#chunks.push(chunk);
-    const output = compute("cryptPart", { offset: this.#offset }, this.#key, this.#nonce, chunk);
-    this.#offset += chunk.length;
-    return this.#decoderFor(outputEncoding)?.write(output) ?? output;
+    const output = this.#run("encrypt").subarray(-TAG_LENGTH - chunk.length, -TAG_LENGTH);
+    return this.#decoderFor(outputEncoding)?.write(output) ?? Buffer.from(output);
   }
 
   final(outputEncoding) {
