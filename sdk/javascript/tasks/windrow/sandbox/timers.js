@@ -165,7 +165,8 @@ export function settle(promise, idle = () => false) {
 const GRACE = 2000; // milliseconds
 
 // Drivers often start a request with setImmediate.
-const mayHaveRequests = () => expectsAnswer() || queue.some((timer) => timer instanceof Immediate);
+const mayHaveRequests = () =>
+  expectsAnswer() || (queue.length > 0 && queue.some((timer) => timer instanceof Immediate));
 
 /**
  * Continues the requests that a task has not awaited, such as a last notification, because Node.js would still send them.

@@ -106,7 +106,8 @@ export class Attempt {
       if (!task) throw new Fatal(`this module has no task ${JSON.stringify(this.call.task)}`, { type: "unknown_task" });
       const args = argumentsOf(this.call, task.options.params, strict);
       if (this.call.files) loadFiles(this.host, this.files);
-      const result = await this.#outcome(() => task.handler(...args));
+      let result = within(this, () => task.handler(...args));
+      if (!this.suspension && typeof result?.then === "function") result = await this.#outcome(result);
       if (this.suspension) this.#settle();
       else this.#finish(result);
       if (this.call.files) offerFiles(this.host, this.files);
@@ -130,20 +131,18 @@ export class Attempt {
     if (result !== undefined) ask(this.host, OUTPUT, encoded(result));
   }
 
-  /** Returns the result of a function, or undefined when the attempt is suspended. */
-  #outcome(run) {
+  /** Returns the result of an async function, or undefined when the attempt is suspended. */
+  #outcome(promise) {
     return new Promise((resolve, reject) => {
       this.#end = resolve;
-      const result = within(this, run);
-      if (typeof result?.then === "function") result.then(resolve, reject);
-      else resolve(result);
+      promise.then(resolve, reject);
     });
   }
 
   /** Ends the attempt with an operation that lets the task continue later. */
   suspend(suspension) {
     this.suspension = suspension;
-    this.#end();
+    this.#end?.();
     return new Promise(() => {});
   }
 

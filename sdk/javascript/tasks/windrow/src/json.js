@@ -28,7 +28,7 @@ export function stringify(value) {
 /** Works like JSON.parse, but throws a Fatal of this type rather than change the digits of an integer. */
 export function parse(text, type = "invalid_value") {
   const value = JSON.parse(text);
-  if (!hasLargeNumber(value)) return value;
+  if (!hasLargeNumber(typeof value === "object" ? value : [value])) return value;
   for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g)) {
     if (/^-?\d{16,}$/.test(token) && !isExact(token)) {
       throw new Fatal(`JavaScript would round the integer ${token}: send it as a string`, { type });
@@ -40,7 +40,14 @@ export function parse(text, type = "invalid_value") {
 /** Reports whether a number keeps both the digits and the value of an integer. 2 ** 60 prints other digits than it has. */
 const isExact = (digits) => String(Number(digits)) === digits && BigInt(Number(digits)) === BigInt(digits);
 
-function hasLargeNumber(value) {
-  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
-  return typeof value === "object" && value !== null && Object.values(value).some(hasLargeNumber);
+const MAX_EXACT = Number.MAX_SAFE_INTEGER;
+
+// Each attempt checks its envelope. Object.values, or a call for each value, would take a sixth of a tiny task's time.
+function hasLargeNumber(container) {
+  for (const key in container) {
+    const value = container[key];
+    if (typeof value === "number" && (value > MAX_EXACT || value < -MAX_EXACT)) return true;
+    if (typeof value === "object" && Object.hasOwn(container, key) && hasLargeNumber(value)) return true;
+  }
+  return false;
 }
