@@ -66,7 +66,8 @@ function describe() {
 function run() {
   restartClock();
   return guarded(() => {
-    const attempt = new Attempt(host, parse(decode(read()), "invalid_arguments"));
+    const envelope = decode(new Uint8Array(read())); // decode recognizes an ArrayBuffer by a slow exception
+    const attempt = new Attempt(host, parse(envelope, "invalid_arguments"));
     const status = settle(attempt.run(), () => attempt.idle(untilTimer));
     if (status === 0) finishRequests(() => Number(ask(host, REMAINING)));
     return status;
