@@ -28,6 +28,7 @@ func (t *trial) startAirflow(ctx context.Context) error {
 		"PATH=" + installed("airflow/bin") + ":" + os.Getenv("PATH"),
 		"AIRFLOW_HOME=" + t.dir,
 		"AIRFLOW__DATABASE__SQL_ALCHEMY_CONN=" + postgresURL,
+		"AIRFLOW__DATABASE__SQL_ALCHEMY_POOL_SIZE=" + strconv.Itoa(2*manyClients), // with the default, requests time out
 		"AIRFLOW__CORE__DAGS_FOLDER=" + dags,
 		"AIRFLOW__CORE__LOAD_EXAMPLES=False",
 		"AIRFLOW__CORE__DAGS_ARE_PAUSED_AT_CREATION=False",

@@ -46,10 +46,10 @@ func (b *bar) median() float64 {
 }
 
 func format(rate float64) string {
-	if rate >= 10 {
+	if rate >= 100 {
 		return fmt.Sprintf("%.0f", rate)
 	}
-	return fmt.Sprintf("%.2f", rate)
+	return fmt.Sprintf("%.3g", rate)
 }
 
 func (r *report) printTable(w io.Writer) {
