@@ -76,7 +76,9 @@ func webImports(t *testing.T) (names []string) {
 // TestEmbeddedParts_coverAllEmbeddedFiles fails if the repository has a runtime or a package that embeddedParts does not read.
 func TestEmbeddedParts_coverAllEmbeddedFiles(t *testing.T) {
 	t.Chdir(filepath.Join("..", ".."))
-	known := regexp.MustCompile(`^runtime/(builtin/(dist/bash\.wasm\.gz|tasks/[^/]+\.whl)|language/(javascript/javascript\.wasm\.zst|python/core/dist/.+))$`)
+	// precompiled.zip holds only the two language runtimes, as machine code.
+	known := regexp.MustCompile(`^cmd/node/precompiled\.zip$|` +
+		`^runtime/(builtin/(dist/bash\.wasm\.gz|tasks/[^/]+\.whl)|language/(javascript/javascript\.wasm\.zst|python/core/dist/.+))$`)
 	foreign := regexp.MustCompile(`\.(wasm|zst|whl|zip|gz|min\.js|woff2)$`)
 	out, err := exec.Command("go", "list", "-deps", "-f", `{{range .EmbedFiles}}{{$.ImportPath}}/{{.}} {{end}}`, "./cmd/...").Output()
 	if err != nil {
