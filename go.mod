@@ -2,6 +2,12 @@ module github.com/windrow-dev/windrow
 
 go 1.26.0
 
+// Tests and npm create and delete folders here. A pattern such as ./... fails if a folder vanishes while Go searches it.
+ignore (
+	./bin
+	node_modules
+)
+
 require (
 	cel.dev/cel-go v0.33.2
 	filippo.io/edwards25519 v1.2.0

@@ -110,9 +110,10 @@ var command33 struct {
 }
 
 func goCommandGuest(t testing.TB) []byte {
+	checkout.OnlyFull(t) // it builds a Go guest
 	command33.once.Do(func() { command33.b = buildGo(t, goCommand) })
 	if command33.b == nil {
-		t.Skip("the Go guest was not built")
+		t.Fatal("an earlier test has failed to build the Go guest")
 	}
 	return command33.b
 }
