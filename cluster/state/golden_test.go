@@ -22,7 +22,7 @@ var golden = flag.Bool("golden", false, "write the golden log of a version that 
 // released is the newest machine version that users may run. Its golden log and
 // all older ones must never change. docs/design/recipes.md explains when to write the
 // log of a newer version again with make golden.
-const released = 0
+const released = 3
 
 func goldenName(version int) string { return fmt.Sprintf("testdata/golden-%d", version) }
 
