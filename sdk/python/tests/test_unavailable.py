@@ -165,6 +165,31 @@ class Unavailable(unittest.TestCase):
         self.assertEqual(pong, [None, 1])
         self.assertIn("magic.from_buffer was used", failure["message"])
 
+    def test_handler_of_a_loader_is_no_fallback(self):
+        job = """
+            import sys, windrow
+            sys.path.insert(0, __file__[:-6] + "site-packages")
+            import loader
+            loaded = loader.{function}("{module}")
+            windrow.task(name="is_loaded")(lambda: loaded is not None)
+        """
+        loader = """
+            import importlib
+            def {function}(name):
+                try:
+                    return importlib.import_module(name)
+                except ImportError:
+                    return None
+        """
+        cases = [("load", "own", True), ("symbol_by_name", "installed", True), ("load", "installed", False)]
+        for function, module, is_loaded in cases:
+            for optional in (False, True):
+                with self.subTest(function=function, module=module, optional=optional):
+                    files = dict.fromkeys(("own", "site-packages/installed.py"), "import grpc")
+                    files["site-packages/loader.py"] = loader.format(function=function)
+                    source = job.format(function=function, module=module)
+                    self.assertEqual(run("out = run(task='is_loaded')", optional, source, **files), is_loaded)
+
     def test_search_for_missing_packages_does_not_blame_it(self):
         job = "from windrow._checks import _missing\n_missing.install()\nimport lacking, grpc.inner"
         found = run("out = list(sys.modules['job']._missing.packages)", job=job, **{"grpc/__init__.py": ""})

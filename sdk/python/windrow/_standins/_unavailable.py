@@ -59,6 +59,8 @@ _top_names: set[str] = set()
 
 _import = builtins.__import__
 _FOR_IMPORTS = {"ImportError", "ModuleNotFoundError"}
+_CELERY_LOADER = "symbol_by_name"
+"""The function that imports an application and the classes in its settings, which can also be installed packages."""
 
 
 def _frames() -> Iterator[types.FrameType]:
@@ -201,14 +203,19 @@ def _has_fallback(is_optional: bool) -> bool:
     """Reports whether the running import, or one that has led to it, is prepared for a missing package. A function that catches
     all exceptions is not: it also hides other errors. The project's own fallbacks count only for optional packages: its workers
     have the package, so they never use them.
+
+    A library that loads the project has no fallback either: its handler would drop a whole module, with all its tasks.
     """
+    is_for_project = False
     for frame in _frames():
         code = frame.f_code
         if code is importlib.import_module.__code__:
             continue
         in_function = code.co_name != "<module>"
         wanted = _FOR_IMPORTS if in_function else {*_FOR_IMPORTS, "Exception", "BaseException", ""}
-        counts = is_optional or package_of(code.co_filename) is not None
+        is_own = package_of(code.co_filename) is None
+        is_for_project |= is_own or code.co_name == _CELERY_LOADER
+        counts = is_optional if is_own else not is_for_project
         if (
             counts
             and _is_handling(frame)
