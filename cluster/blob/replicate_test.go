@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -142,6 +143,10 @@ func TestReplicator_putReachesAMajority(t *testing.T) {
 }
 
 func TestReplicator_putWithoutAMajorityFails(t *testing.T) {
+	synctest.Test(t, putWithoutAMajority) // writing the file takes no virtual time
+}
+
+func putWithoutAMajority(t *testing.T) {
 	g := newGroup(t, "a", "b", "c")
 	g.set(g.down, "b", true)
 	g.set(g.stuck, "c", true)

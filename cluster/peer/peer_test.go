@@ -182,7 +182,6 @@ func TestPeer_refusesOtherClusters(t *testing.T) {
 	cases := map[string]peer.Config{
 		"no TLS":             {},
 		"another authority":  {TLS: other.Issue("127.0.0.1")},
-		"another cluster":    {TLS: ca.Issue("127.0.0.1"), Cluster: func() peer.ClusterID { return peer.ClusterID{2} }},
 		"trusts another one": {TLS: peer.Files{Cert: ca.Issue("127.0.0.1").Cert, Key: "", CA: other.File}},
 	}
 	for name, cfg := range cases {
@@ -196,11 +195,15 @@ func TestPeer_refusesOtherClusters(t *testing.T) {
 			defer cancel()
 			if _, err := a.Call(ctx, addr, "echo", nil); err == nil {
 				t.Error("was let in")
-			} else if name == "another cluster" && !errors.Is(err, peer.ErrOtherCluster) {
-				t.Errorf("want peer.ErrOtherCluster, got %v", err)
 			}
 		})
 	}
+	t.Run("another cluster", func(t *testing.T) {
+		a := mustListen(t, "a", peer.Config{TLS: ca.Issue("127.0.0.1"), Cluster: func() peer.ClusterID { return peer.ClusterID{2} }})
+		if _, err := a.Call(within(t), addr, "echo", nil); !errors.Is(err, peer.ErrOtherCluster) {
+			t.Errorf("want peer.ErrOtherCluster, got %v", err)
+		}
+	})
 	t.Run("certificate of another host", func(t *testing.T) {
 		c := mustListen(t, "c", peer.Config{TLS: ca.Issue("10.1.2.3"), Advertise: "10.1.2.3:8090"})
 		a := mustListen(t, "a", peer.Config{TLS: ca.Issue("127.0.0.1")})

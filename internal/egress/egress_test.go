@@ -183,15 +183,15 @@ func TestClient_limitsResponses(t *testing.T) {
 	}))
 	defer s.Close()
 	defer close(stop)
-	c := Client(Options{Guard: loopback(t), Timeout: 300 * time.Millisecond, Body: 100})
-	r, err := c.Get(s.URL)
+	r, err := Client(Options{Guard: loopback(t), Timeout: time.Minute, Body: 100}).Get(s.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if b, err := io.ReadAll(r.Body); len(b) != 100 || !errors.Is(err, ErrTooLarge) {
 		t.Errorf("%d bytes were read, %v", len(b), err)
 	}
-	if r, err := c.Get(s.URL + "/slow"); err == nil {
+	impatient := Client(Options{Guard: loopback(t), Timeout: 300 * time.Millisecond, Body: 100})
+	if r, err := impatient.Get(s.URL + "/slow"); err == nil {
 		t.Errorf("a silent server answers %v", r)
 	}
 }

@@ -284,7 +284,7 @@ func TestUpload_endsWithTheServer(t *testing.T) {
 	})
 	l := open(t, s, "a")
 	l.partSize = 10
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second) // shortens the retries
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	u, err := l.Create(ctx)
 	if err != nil {
@@ -295,6 +295,7 @@ func TestUpload_endsWithTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	down.Store(true)
+	time.AfterFunc(time.Second, cancel) // shortens the retries
 	if _, err = io.WriteString(u, "the second one"); err == nil {
 		err = u.Commit()
 	}
