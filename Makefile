@@ -243,19 +243,19 @@ lint-python: ## check the style and the types of Python code (needs pip)
 	"$(PYTOOLS)/ruff" format --check --quiet; \
 	cd sdk/python && "$(PYTOOLS)/mypy" --cache-dir ../../bin/tools/python/cache windrow testdata/hints.py
 
-# The web UI has its own settings. Tests refer to the lines of their data, and make generate writes the last three files.
-PRETTIER := api/ui/node_modules/.bin/prettier --print-width 120 --log-level warn '{examples,packaging,runtime,sdk,test}/**/*.{js,jsx,mjs,ts}' \
-	'!{runtime,test/chaos}/**/testdata/**' '!**/{api.ts,declared.js,options.d.ts}'
+# The web UI has its own settings, and make generate writes the last three files.
+PRETTIER := api/ui/node_modules/.bin/prettier --config tools/prettier.json --log-level warn \
+	'{cmd,examples,packaging,runtime,sdk,test}/**/*.{js,jsx,cjs,mjs,ts,js.txt,ts.txt}' '!**/{api.ts,declared.js,options.d.ts}'
 
 .PHONY: lint-js
-lint-js: ## check the format and the types of the web UI and the JavaScript SDK
+lint-js: ## check the format of all JavaScript, and the types of the web UI and the SDK
 	@tools/npm-ci.sh api/ui
 	@npm run --silent --prefix api/ui check
 	@$(PRETTIER) --check
 	@api/ui/node_modules/.bin/tsc --noEmit --strict --skipDefaultLibCheck --target es2023 --module preserve sdk/javascript/tasks/types.ts
 
 .PHONY: format
-format: bin/tools/python/installed ## format the Go code, the Python code and the web UI
+format: bin/tools/python/installed ## format all Go, Python and JavaScript code
 	@$(GOFILES) | xargs gofmt -w
 	@"$(PYTOOLS)/ruff" check --quiet --select I --fix
 	@"$(PYTOOLS)/ruff" format --quiet

@@ -106,7 +106,7 @@ func TestWait_inJavaScript(t *testing.T) {
 	if err := h.Compile(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}
-	if !takeSteps(t, call(m, "steps", `{}`), `{"file":"waits.js","line":8,"function":"steps"}`, h) {
+	if !takeSteps(t, call(m, "steps", `{}`), `{"file":"waits.js","line":9,"function":"steps"}`, h) {
 		t.Error("no snapshot")
 	}
 	a := call(m, "timer", `{}`)

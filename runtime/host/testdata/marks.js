@@ -5,10 +5,17 @@ const loaded = performance.now();
 let calls = 0;
 const kept = [];
 
-const state = () => JSON.stringify({
-  "module variable": calls, list: kept.length, global: globalThis.mark ?? null, globals: Object.getOwnPropertyNames(globalThis).length,
-  prototype: [].mark ?? null, math: Math.mark ?? null, parse: JSON.parse("1"), task: task.mark ?? null,
-});
+const state = () =>
+  JSON.stringify({
+    "module variable": calls,
+    list: kept.length,
+    global: globalThis.mark ?? null,
+    globals: Object.getOwnPropertyNames(globalThis).length,
+    prototype: [].mark ?? null,
+    math: Math.mark ?? null,
+    parse: JSON.parse("1"),
+    task: task.mark ?? null,
+  });
 
 export const leave = task("leave", (number) => {
   const before = state();

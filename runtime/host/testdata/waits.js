@@ -1,7 +1,8 @@
 import { context, sleep, task, waitFor } from "windrow";
 
 task("steps", async function steps() {
-  const kept = [], { signal } = context;
+  const kept = [];
+  const { signal } = context;
   for (let i = 0; i < 7; i++) {
     kept.push(`${Math.random()} ${Date.now()}`);
     console.log(kept[i]);

@@ -30,7 +30,7 @@ function run(bytes) {
 
 const judge = { run, validate: WebAssembly.validate }[command];
 const lines = [];
-for (let rest = fs.readFileSync(0); rest.length > 0; ) {
+for (let rest = fs.readFileSync(0); rest.length > 0;) {
   const end = 4 + rest.readUInt32LE(0);
   lines.push(judge(rest.subarray(4, end)));
   rest = rest.subarray(end);

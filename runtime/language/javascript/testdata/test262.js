@@ -5,7 +5,12 @@ task("run", async ({ source, harness, strict, negative, isAsync }) => {
   let done;
   const finished = new Promise((resolve) => (done = resolve));
   globalThis.print = (text) => done(text);
-  globalThis.$262 = { global: globalThis, gc() {}, evalScript: (text) => (0, eval)(text), detachArrayBuffer: (buffer) => void buffer.transfer() };
+  globalThis.$262 = {
+    global: globalThis,
+    gc() {},
+    evalScript: (text) => (0, eval)(text),
+    detachArrayBuffer: (buffer) => void buffer.transfer(),
+  };
   try {
     (0, eval)((strict ? '"use strict";\n' : "") + harness + source);
   } catch (error) {
