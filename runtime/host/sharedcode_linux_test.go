@@ -15,7 +15,7 @@ import (
 // The sandboxes of a language use the same memory for its compiled code.
 func TestSandboxes_shareCode(t *testing.T) {
 	if !self.Patched() {
-		t.Skip("run make test: only the patched engine shares code")
+		t.Skip("run make test FULL=1: only the patched engine shares code")
 	}
 	mappedCode := regexp.MustCompile(` r-xp .*/wazero-[^/]+/[0-9a-f]{64}\n`)
 	h := newLanguageHost(t)

@@ -29,7 +29,7 @@ func FuzzEngine(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, seed uint64) {
 		if !Patched() {
-			t.Skip("run make test, which builds wazero with our patches")
+			t.Skip("run make test FULL=1, which builds wazero with our patches")
 		}
 		g := generator{Rand: rand.New(rand.NewPCG(seed, 0))}
 		wasm := g.module()

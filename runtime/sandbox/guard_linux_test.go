@@ -22,7 +22,7 @@ const wasmPage = 64 << 10
 func needGuard(t testing.TB) {
 	t.Helper()
 	if builtWithCgo || !canGuard(nil) {
-		t.Skip("run make test, which builds wazero with our patches")
+		t.Skip("run make test FULL=1, which builds wazero with our patches")
 	}
 }
 

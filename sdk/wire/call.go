@@ -9,7 +9,7 @@ import (
 
 // This file declares the options of a call. A field with its tags and its comment is the only declaration of an option:
 // decoding, limits, defaults, routes, OpenAPI, the CLI's --option, the types of the SDKs and the docs follow from it.
-// CONTRIBUTING.md has the recipe for adding one.
+// docs/design/recipes.md explains how to add one.
 //
 // Field describes most tags. These are only for options:
 //

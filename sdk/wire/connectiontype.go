@@ -38,7 +38,7 @@ type ConnectionType struct {
 }
 
 // connectionTypes is the only list of the types. Those of the Python SDK, the web UI and the docs are generated from it.
-// CONTRIBUTING.md has the recipe for adding one.
+// docs/design/recipes.md explains how to add one.
 var connectionTypes = []ConnectionType{
 	{
 		Name: ConnectionHTTP, Title: "HTTP", Description: "HTTP APIs; the default", Aliases: []string{"https"},

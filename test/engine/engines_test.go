@@ -61,7 +61,7 @@ func configs(t *testing.T) map[string]wazero.RuntimeConfig {
 	checked := wazero.NewRuntimeConfigCompiler().WithCoreFeatures(api.CoreFeaturesV2).WithDebugInfoEnabled(false)
 	patched, ok := checked.(patchedConfig)
 	if !ok {
-		t.Skip("run make test, which builds wazero with our patches")
+		t.Skip("run make test FULL=1, which builds wazero with our patches")
 	}
 	all := map[string]wazero.RuntimeConfig{"bounds checks": checked}
 	if runtime.GOARCH == "amd64" {

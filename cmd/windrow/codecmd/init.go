@@ -36,8 +36,10 @@ func (g *Group) InitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init NAME",
 		Short: "Create a new module project",
-		Long: `Create a folder NAME with a task module. The templates for Python, JavaScript, Go and Rust
-have two tasks and their tests. The JavaScript and Go templates include a copy of the SDK.
+		Long: `Create a folder NAME with a task module. The templates for Python, TypeScript, JavaScript,
+Go and Rust have two tasks and their tests. Those for TypeScript, JavaScript and Go include
+a copy of the SDK.
+
 The C template is one program without an SDK, and a script that builds it with clang. NAME
 can be a path; its last part is the module's name. The folder must be new or empty.`,
 		Example: "  windrow init hello\n  windrow init jobs/mail --lang go\n  windrow init counter --lang c",

@@ -51,7 +51,7 @@ func (g *Group) PushCommand() *cobra.Command {
 	var p push
 	cmd := &cobra.Command{
 		Use:   "push PATH",
-		Short: "Upload Python, JavaScript or Wasm code, or a workflow definition",
+		Short: "Upload code or a workflow definition",
 		Long: `Upload code as a module, and list its tasks, workflows and schedules. PATH is a .py, .ts,
 .js or .wasm file, a folder, or - for standard input. The module takes its name from
 pyproject.toml, or else from the file or folder, so the function price in job.py becomes the
