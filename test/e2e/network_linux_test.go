@@ -170,10 +170,11 @@ func TestPartitionedWorker(t *testing.T) {
 	h := newSelfHosted(t, 2, "--role", "server")
 	cl := h.Leader().Client()
 	testnode.Push(t, cl, guests.Sleep)
-	taskGroup := submitMany(t, cl, 6, sleepFor(9000))
-	taskGroup.until("all to be started", started)
+	resume := keepTasksFrom(t, cl, "w2")
+	orphaned := submitMany(t, cl, 3, sleepFor(9000))
+	orphaned.until("all to be started", started)
+	resume()
 	cut := h.Workers[0]
-	orphaned := taskGroup.of("w1")
 	testnode.Poll(t, "a sandbox for each task", func() error {
 		if n := len(cut.Children()); n < len(orphaned.ids) || n == 0 {
 			return fmt.Errorf("%d sandboxes for %d tasks", n, len(orphaned.ids))

@@ -61,7 +61,7 @@ func putEvery(t *testing.T, c *windrow.Client) time.Time {
 	if err != nil || len(s.NextFires) == 0 {
 		t.Fatalf("%+v, %v", s, err)
 	}
-	return s.NextFires[0].Time
+	return s.NextFires[0].Add(-time.Duration(s.Fired) * every) // ticks can fire before the response is read
 }
 
 // waitFired waits for the given number of further runs.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	windrow "github.com/windrow-dev/windrow/sdk"
 	"github.com/windrow-dev/windrow/sdk/wire"
 	"github.com/windrow-dev/windrow/test/guests"
 	"github.com/windrow-dev/windrow/test/testnode"
@@ -24,11 +25,18 @@ func TestDeadWorker(t *testing.T) {
 	cl := c.Client()
 	testnode.Push(t, cl, guests.Sleep)
 	dead := c.AddWorker("--concurrency", "8")
-	c.AddWorker("--concurrency", "8")
+	c.AddWorker("--concurrency", "16") // it has room for all tasks
+
 	call := sleepFor(10_000) // so that none ends before the kill
 	once := call
 	once.Ack = "early"
-	all, early := submitMany(t, cl, 12, call), submitMany(t, cl, 4, once)
+	resume := keepTasksFrom(t, cl, "w2")
+	all, early := submitMany(t, cl, 6, call), submitMany(t, cl, 2, once)
+	all.until("the first ones to be started", started)
+	early.until("the first ones to be started", started)
+	resume() // the first worker is full now
+	all.ids = append(all.ids, submitMany(t, cl, 6, call).ids...)
+	early.ids = append(early.ids, submitMany(t, cl, 2, once).ids...)
 	all.until("all to be started", started)
 	early.until("all to be started", started)
 	if len(dead.Children()) == 0 {
@@ -55,6 +63,20 @@ func TestDeadWorker(t *testing.T) {
 		}
 		if task.Delivery != want || task.Attempt != 1 || task.Worker != "w2" && want == 2 || string(task.Result) != "10000" {
 			t.Errorf("task %s: %d deliveries, %d attempts, last at %s, result %s; want %d deliveries", id, task.Delivery, task.Attempt, task.Worker, task.Result, want)
+		}
+	}
+}
+
+// keepTasksFrom drains a worker until resume is called. Without that, a test cannot know where its tasks run: all of them
+// may go to the worker that has compiled their module first.
+func keepTasksFrom(t *testing.T, c *windrow.Client, worker string) (resume func()) {
+	t.Helper()
+	if _, err := c.Workers.Drain(t.Context(), worker); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		if _, err := c.Workers.Resume(t.Context(), worker); err != nil {
+			t.Fatal(err)
 		}
 	}
 }
