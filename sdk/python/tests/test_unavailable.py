@@ -165,30 +165,65 @@ class Unavailable(unittest.TestCase):
         self.assertEqual(pong, [None, 1])
         self.assertIn("magic.from_buffer was used", failure["message"])
 
-    def test_handler_of_a_loader_is_no_fallback(self):
+    def test_handler_cannot_drop_a_module_of_the_application(self):
+        job = """
+            import sys, types, windrow
+            sys.path.insert(0, __file__[:-6] + "site-packages")
+            apps = types.SimpleNamespace(app_configs=dict(shop=types.SimpleNamespace(name="shop")))
+            sys.modules["django.apps"] = types.SimpleNamespace(apps=apps)
+            import {loader}
+            {loader}.load()
+            windrow.task(name="is_loaded")(lambda: "{module}" in sys.modules)
+        """
+        function = """
+            import importlib
+            def load():
+                try:
+                    {}
+                except ImportError:
+                    pass
+        """
+        by_name, statement = "importlib.import_module('{}')", "import {}"
+        cases = [
+            ("library", by_name, "own", True),
+            ("kombu", by_name, "installed", True),
+            ("shop", statement, "shop.signals", True),
+            ("library", by_name, "installed", False),
+            ("kombu", statement, "installed", False),
+            ("kombu", by_name, "kombu.fast", False),
+            ("shop", statement, "installed", False),
+        ]
+        installed = ("site-packages/installed.py", "site-packages/shop/signals.py", "site-packages/kombu/fast.py")
+        for loader, form, module, is_loaded in cases:
+            for optional in (False, True):
+                with self.subTest(loader=loader, form=form, module=module, optional=optional):
+                    files = dict.fromkeys(("own", *installed), "import grpc")
+                    files[f"site-packages/{loader}/__init__.py"] = function.format(form.format(module))
+                    source = job.format(loader=loader, module=module)
+                    self.assertEqual(run("out = run(task='is_loaded')", optional, source, **files), is_loaded)
+
+    def test_installed_part_of_the_project_uses_its_fallbacks_only_for_an_optional_package(self):
+        job = """
+            import windrow
+            __path__ = [__file__[:-6] + "site-packages/job"]
+            import job.reports
+            windrow.task(name="is_fast")(lambda: job.reports.FAST)
+        """
+        for optional in (False, True):
+            is_fast = run("out = run(task='is_fast')", optional, job, **{"site-packages/job/reports.py": REPORTS})
+            self.assertEqual(is_fast, not optional)
+
+    def test_only_the_project_finds_a_needed_package(self):
+        probe = "import importlib.util\ndef finds(): return importlib.util.find_spec('grpc') is not None"
         job = """
             import sys, windrow
             sys.path.insert(0, __file__[:-6] + "site-packages")
-            import loader
-            loaded = loader.{function}("{module}")
-            windrow.task(name="is_loaded")(lambda: loaded is not None)
+            import library, own
+            windrow.task(name="finds")(lambda: [library.finds(), own.finds()])
         """
-        loader = """
-            import importlib
-            def {function}(name):
-                try:
-                    return importlib.import_module(name)
-                except ImportError:
-                    return None
-        """
-        cases = [("load", "own", True), ("symbol_by_name", "installed", True), ("load", "installed", False)]
-        for function, module, is_loaded in cases:
-            for optional in (False, True):
-                with self.subTest(function=function, module=module, optional=optional):
-                    files = dict.fromkeys(("own", "site-packages/installed.py"), "import grpc")
-                    files["site-packages/loader.py"] = loader.format(function=function)
-                    source = job.format(function=function, module=module)
-                    self.assertEqual(run("out = run(task='is_loaded')", optional, source, **files), is_loaded)
+        for optional in (False, True):
+            found = run("out = run(task='finds')", optional, job, own=probe, **{"site-packages/library.py": probe})
+            self.assertEqual(found, [False, not optional])
 
     def test_search_for_missing_packages_does_not_blame_it(self):
         job = "from windrow._checks import _missing\n_missing.install()\nimport lacking, grpc.inner"

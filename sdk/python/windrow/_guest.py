@@ -74,7 +74,7 @@ def load() -> int:
     _for_all_tasks[:] = [f"connection:{name}" for name in source.get("connections", ())]
     _packages.use()
     _refusal.optional = {kind: source.get(f"optional_{kind}s", []) for kind in _refusal.optional}
-    _unavailable.install(os.path.dirname(_SOURCE), _refusal.optional["package"])
+    _unavailable.install(os.path.dirname(_SOURCE), source.get("entry", ""), _refusal.optional["package"])
     if "airflow" not in source:
         _user_module.add_src(os.path.dirname(_SOURCE))
     _adds_report = source.get("report", False)

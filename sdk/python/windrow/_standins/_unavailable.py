@@ -57,15 +57,23 @@ _with_fallback: dict[str, Package] = {}
 _top_names: set[str] = set()
 """The first parts of the names in both."""
 
+_entry_package: str | None = None
+"""The top-level package of the module that the project has named as its entry."""
+
 _import = builtins.__import__
+_find_spec = importlib.util.find_spec
 _FOR_IMPORTS = {"ImportError", "ModuleNotFoundError"}
-_CELERY_LOADER = "symbol_by_name"
-"""The function that imports an application and the classes in its settings, which can also be installed packages."""
+_FRAMEWORKS = ("celery", "django", "kombu")
 
 
-def _frames() -> Iterator[types.FrameType]:
-    """Yields the callers, without this SDK and the import system."""
-    frame: types.FrameType | None = sys._getframe(1)
+def _is_own(file: str) -> bool:
+    """Reports whether a source file is the project's own. A project can also be installed as a package."""
+    return package_of(file) in (None, _entry_package)
+
+
+def _frames(callee: types.FrameType | None = None) -> Iterator[types.FrameType]:
+    """Yields the callers of a frame, by default of the running one, without this SDK and the import system."""
+    frame = (callee or sys._getframe()).f_back
     while frame:
         if package_of(frame.f_code.co_filename) != "":
             yield frame
@@ -81,7 +89,7 @@ def _is_importing() -> bool:
 
 def _is_defining() -> bool:
     """Reports whether a member is used for a definition. A file of the user that a task imports can do the task's work."""
-    return _is_importing() and not (_refusal.in_attempt and package_of(next(_frames()).f_code.co_filename) is None)
+    return _is_importing() and not (_refusal.in_attempt and _is_own(next(_frames()).f_code.co_filename))
 
 
 def _refuse(member: Any, *_: Any) -> NoReturn:
@@ -199,23 +207,39 @@ def _is_handling(frame: types.FrameType) -> bool:
     return bool(getattr(frame.f_code, "co_exceptiontable", True))
 
 
+def _is_plugin(module: types.FrameType) -> bool:
+    """Reports whether the module that a frame is importing belongs to the application, although it is installed: it is in one of
+    Django's apps, or a framework imports it by name, as for ``autodiscover_tasks``.
+    """
+    if package_of(module.f_code.co_filename) in _FRAMEWORKS:
+        return False
+    registry = getattr(sys.modules.get("django.apps"), "apps", None)
+    apps = registry.app_configs.values() if registry else ()
+    if any(f"{module.f_globals.get('__name__')}.".startswith(f"{app.name}.") for app in apps):
+        return True
+    importer = next(_frames(module), None)
+    if not importer or importer.f_code is not importlib.import_module.__code__:
+        return False
+    return importer.f_back is not None and package_of(importer.f_back.f_code.co_filename) in _FRAMEWORKS
+
+
 def _has_fallback(is_optional: bool) -> bool:
     """Reports whether the running import, or one that has led to it, is prepared for a missing package. A function that catches
     all exceptions is not: it also hides other errors. The project's own fallbacks count only for optional packages: its workers
     have the package, so they never use them.
 
-    A library that loads the project has no fallback either: its handler would drop a whole module, with all its tasks.
+    A library that loads the project or a plugin has no fallback either: its handler would drop a whole module, with its tasks
+    and its receivers of signals.
     """
-    is_for_project = False
+    is_for_application = False
     for frame in _frames():
         code = frame.f_code
         if code is importlib.import_module.__code__:
             continue
         in_function = code.co_name != "<module>"
         wanted = _FOR_IMPORTS if in_function else {*_FOR_IMPORTS, "Exception", "BaseException", ""}
-        is_own = package_of(code.co_filename) is None
-        is_for_project |= is_own or code.co_name == _CELERY_LOADER
-        counts = is_optional if is_own else not is_for_project
+        is_own = _is_own(code.co_filename)
+        counts = is_optional if is_own else not is_for_application
         if (
             counts
             and _is_handling(frame)
@@ -224,6 +248,7 @@ def _has_fallback(is_optional: bool) -> bool:
             return True
         if in_function:
             return False
+        is_for_application |= is_own or _is_plugin(frame)
     return False
 
 
@@ -280,6 +305,14 @@ def _checked_import(name: str, globals: Any = None, locals: Any = None, fromlist
     return _checked_import(name, globals, locals, fromlist)
 
 
+def _checked_find_spec(name: str, package: str | None = None) -> importlib.machinery.ModuleSpec | None:
+    """Replaces importlib.util.find_spec, with which code chooses a fallback. The project's own counts only for optional packages."""
+    replaced = find(name) if _is_replaced(name) else None
+    if replaced and (replaced.optional or not _is_own(sys._getframe(1).f_code.co_filename)):
+        return None
+    return _find_spec(name, package)
+
+
 class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
     def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
         return importlib.machinery.ModuleSpec(name, self, is_package=True) if _check_import(name) else None
@@ -291,8 +324,12 @@ class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):
         vars(module)["__version__"] = getattr(find(module.__name__), "version", "")
 
 
-def install(folder: str, optional: list[str]) -> None:
-    """Replaces the packages that the upload in a folder lists. The project can do without the optional ones."""
+def install(folder: str, entry: str, optional: list[str]) -> None:
+    """Replaces the packages that the upload in a folder lists. The project can do without the optional ones. Its entry has a
+    form such as proj.celery:app, and is empty for DAGs.
+    """
+    global _entry_package
+    _entry_package = re.split(r"[.:]", entry)[0] or None
     path = os.path.join(folder, ".windrow", "unavailable.json")
     if not os.path.exists(path):
         return
@@ -310,10 +347,7 @@ def _add(package: Package) -> None:
 
 
 def _hook_imports() -> None:
-    find_spec = importlib.util.find_spec
-    importlib.util.find_spec = lambda name, package=None: (
-        None if _is_replaced(name) else find_spec(name, package)
-    )  # libraries choose with it
+    importlib.util.find_spec = _checked_find_spec
     if builtins.__import__ is not _replacing_import:  # which calls it, too
         builtins.__import__ = _checked_import
     sys.meta_path.insert(1, _Finder())  # after the replacements that work
@@ -345,15 +379,12 @@ def _replacing_import(name: str, globals: Any = None, locals: Any = None, fromli
     return _replacing_import(name, globals, locals, fromlist)  # the statement can name more modules
 
 
-_FRAMEWORKS = ("celery", "django", "kombu")
-
-
 def _needs_stand_in(module: str, importer: dict[str, Any]) -> bool:
     """Reports whether a module, given by its globals, gets a stand-in instead of the error of an import."""
-    owner = package_of(importer.get("__file__") or __file__)
-    if owner is None:
+    file = importer.get("__file__") or __file__
+    if _is_own(file):
         return True
-    is_other_package = owner not in ("", module.partition(".")[0])
+    is_other_package = package_of(file) not in ("", module.partition(".")[0])
     return is_other_package and next(_frames()).f_code.co_name == "<module>" and not _has_fallback(is_optional=False)
 
 
@@ -366,7 +397,7 @@ def _failed_module(error: Exception) -> str:
         return ""
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
     failed = next((frame for frame in frames if frame.f_code.co_name == "<module>"), None)
-    if not failed or any(package_of(frame.f_code.co_filename) is None for frame in frames):
+    if not failed or any(_is_own(frame.f_code.co_filename) for frame in frames):
         return ""
     module: str = failed.f_globals["__name__"]
     top = module.partition(".")[0]
