@@ -22,6 +22,8 @@ type forwarder struct {
 	// a connection to the old leader.
 	connect context.Context
 	giveUp  context.CancelFunc
+	// requests counts those that await a response. A retired forwarder adds none.
+	requests sync.WaitGroup
 
 	mu       sync.Mutex
 	queue    callQueue
@@ -68,6 +70,7 @@ func (n *Node) redirect(l Leadership) {
 	}
 	if old != nil && old != n.forwarder {
 		old.retire()
+		n.retired = old
 	}
 }
 
@@ -90,11 +93,13 @@ func (f *forwarder) flush() {
 			return
 		}
 		f.inflight++
+		f.requests.Add(1)
 		f.node.work.Go(func() { f.send(calls, count, size) })
 	}
 }
 
 func (f *forwarder) send(calls []*call, count, size int) {
+	defer f.requests.Done()
 	cmds := make([][]byte, 0, count)
 	for _, c := range calls {
 		cmds = append(cmds, c.cmds...)
@@ -134,6 +139,42 @@ func (f *forwarder) ask(cmds [][]byte, size int) (uint64, []command.Result, erro
 		return 0, nil, fmt.Errorf("%w: %w", command.ErrUnknownOutcome, err)
 	}
 	return index, results, nil
+}
+
+// drainForwarders waits until the other servers have stopped forwarding to this former
+// leader, and have received its responses. They learn of a transfer later than it does. If
+// it closed its connections at once, their last commands would have an unknown outcome.
+func (n *Node) drainForwarders() {
+	ctx, cancel := context.WithTimeout(n.ctx, closeLimit)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, s := range n.servers() {
+		if s.ID == n.id {
+			continue
+		}
+		calls.Go(func() {
+			if _, err := ask[struct{}](ctx, n, string(s.Address), callDrain, n.ID()); err != nil {
+				n.log.Debug("failed to wait for forwarded commands", "server", nodeOf(s.ID), "error", err)
+			}
+		})
+	}
+	calls.Wait()
+}
+
+// serveDrain returns once this node has no more requests to the former leader with an id.
+func (n *Node) serveDrain(ctx context.Context, id string) (struct{}, error) {
+	for l, changed := n.Leadership(); l.ID == id; l, changed = n.Leadership() {
+		if err := n.waitLeader(ctx, changed); err != nil {
+			return struct{}{}, err
+		}
+	}
+	n.mu.Lock()
+	retired := n.retired
+	n.mu.Unlock()
+	if retired != nil {
+		retired.requests.Wait() // at most until the connection breaks
+	}
+	return struct{}{}, nil
 }
 
 // servePropose proposes the commands of another node. It never forwards them;

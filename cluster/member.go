@@ -260,6 +260,7 @@ func (n *Node) handOver() {
 	if err := inTime(func() error { return n.raft.LeadershipTransfer().Error() }); err != nil {
 		n.log.Info("transfer leadership before shutdown", "error", err)
 	}
+	n.drainForwarders() // a transfer that has timed out can still succeed
 }
 
 // awaitChange waits for a change of the configuration. Raft may never answer one that

@@ -65,6 +65,7 @@ type Node struct {
 	failure      error         // why the node cannot continue
 	failed       chan struct{}
 	forwarder    *forwarder        // to the leader, if another node leads
+	retired      *forwarder        // to the previous leader, which may still owe it responses
 	known        map[string]Member // last known values by id
 	bootstrapper *bootstrapper     // set until the node is admitted
 }

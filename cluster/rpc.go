@@ -24,6 +24,7 @@ const (
 	callJoin      = "cluster.join"
 	callRemove    = "cluster.remove"
 	callTransfer  = "cluster.transfer"
+	callDrain     = "cluster.drain"
 	callChecksum  = "cluster.checksum"
 	callSkips     = "cluster.skips"
 	callRebuild   = "cluster.rebuild"
@@ -61,6 +62,7 @@ func (n *Node) serve() {
 	handle(callJoin, answering(n.admit))
 	handle(callRemove, answering(n.expel))
 	handle(callTransfer, answering(n.transfer))
+	handle(callDrain, answering(n.serveDrain))
 	handle(callChecksum, answering(n.localChecksum))
 	handle(callSkips, answering(n.authors.serveSkips))
 	handle(callRebuild, answering(n.serveRebuild))
